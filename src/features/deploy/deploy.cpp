@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "deploy/changes/deployment_changes.hpp"
+#include "deploy/data/data_ledger.hpp"
 #include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
 #include "deploy/maintenance/drainer.hpp"
@@ -114,9 +115,10 @@ void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeep
     loaded.healthy_since = slot.running_since;
 }
 
-ServiceKeeper::Loaded loaded_copy(DeployContext& node, const std::string& name) {
+ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, const std::string& name) {
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   loaded.is_node_stopping = node.is_stopping;
+  loaded.has_data = data.sight(name).has_files;
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return loaded;
   if (slot->service != name) loaded.name = slot->service;
@@ -217,14 +219,16 @@ class DeployFeature final : public Feature {
                   version_hooks()),
         packages_(node.loop, store, versions_.fetches(),
                   [this](std::string_view to, std::string_view hash) { return may_download(to, hash); }),
+        data_(node, versions_),
         keeper_(node.loop, node.log, versions_,
-                {.loaded = std::bind_front(&loaded_copy, std::ref(node)),
+                {.loaded = std::bind_front(&loaded_copy, std::ref(node), std::cref(data_)),
                  .load = std::bind_front(&load_deployed, std::ref(node)),
                  .expect_change = [&node](const std::string& name) { node.loader.expect_change(name); },
                  .check_health = std::bind_front(&check_service_health, std::ref(node))}),
         replicas_(node, store, versions_.fetches()),
         table_(node),
-        fleet_(node, table_, keeper_, [this] { return drainer_.stage(); }),
+        data_ledger_(node, table_, data_),
+        fleet_(node, table_, keeper_, data_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
         local_(node, table_, fleet_, keeper_),
         rollouts_(node, table_, fleet_, keeper_, placements_, local_),
@@ -232,7 +236,7 @@ class DeployFeature final : public Feature {
         reservations_(node, table_, fleet_, scheduler_),
         drainer_(node, table_, keeper_, reservations_, std::move(refuse_calls)),
         unhealthy_restarts_(node, table_, drainer_, reservations_),
-        own_reports_(node, table_, keeper_, drainer_),
+        own_reports_(node, table_, keeper_, drainer_, data_),
         changes_(node, table_, fleet_, own_reports_, replicas_, scheduler_.placer().reservations()),
         reader_(node, table_, fleet_, rollouts_) {
     table_.start([this](const DeploymentTable& before) { table_changed(before); });
@@ -249,6 +253,7 @@ class DeployFeature final : public Feature {
     if (node_.is_stopping) return;
     const bool has_changed = table_.refresh();
     table_.tick();
+    data_.watch(table_.snapshot());
     scheduler_.tick();
     drainer_.continue_drain();
     unhealthy_restarts_.tick();
@@ -256,6 +261,7 @@ class DeployFeature final : public Feature {
       local_.keep();
       rollouts_.tick();
     }
+    data_ledger_.tick();
     if (!node_.leadership.other_coordinators().empty()) replicas_.keep(needed_packages(table_.snapshot()));
   }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
@@ -283,6 +289,7 @@ class DeployFeature final : public Feature {
       node_.services.failures().set_always_retried(deployment.service, deployment.copies.has_value());
       announce_rollout(node_, before.find(deployment.service), deployment);
     }
+    data_.watch(table_.snapshot());
     local_.keep();
     drainer_.continue_drain();
     rollouts_.follow_closely();
@@ -314,9 +321,11 @@ class DeployFeature final : public Feature {
   DeployContext& node_;
   PackageVersions versions_;
   PackageAccess packages_;
+  DataWatch data_;
   ServiceKeeper keeper_;
   PackageReplicas replicas_;
   DeploymentStore table_;
+  DataLedger data_ledger_;
   FleetView fleet_;
   PlacementLookup placements_;
   LocalServices local_;

@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 
 #include "base/processes/spawn.hpp"
+#include "launcher/data_folder.hpp"
 #include "launcher/unit_command.hpp"
 #include "root_helper/connection.hpp"
 
@@ -198,6 +199,10 @@ Outcome<Answer> perform(const Request& request) {
   if (request.verb == Verb::show) return show_unit(request);
   if (request.verb == Verb::stop) return stop_unit(request);
   if (request.verb == Verb::end) return end_unit(request);
+  if (request.verb == Verb::data)
+    return has_files(names_of(request).state_folder).transform([](bool found) {
+      return Answer{.has_data = found};
+    });
   for (const char* root : {state_root, cache_root})
     if (::mkdir(root, 0700) != 0 && errno != EEXIST) return errno_failure(root);
   // Keeps the number of accounts exact, and a service from starting while it is purged.

@@ -9,7 +9,7 @@ namespace p2p::launcher {
 namespace {
 
 constexpr std::array verbs =
-    std::to_array<std::string_view>({"start", "stop", "show", "purge", "keep", "end"});
+    std::to_array<std::string_view>({"start", "stop", "show", "purge", "keep", "end", "data"});
 constexpr std::size_t max_service_bytes = 64;
 constexpr std::string_view error_prefix = "error ", unit_prefix = "p2p-admin-service-",
                            task_slot_prefix = "task-";
@@ -78,7 +78,7 @@ Outcome<Request> parse_unit_name(std::string_view unit) {
 std::string encode_request(const Request& request) {
   std::string line(verbs.at(std::to_underlying(request.verb)));
   line += ' ' + std::to_string(request.port) + ' ' + request.service;
-  if (request.verb != Verb::purge) line += ' ' + slot_word(request);
+  if (request.verb != Verb::purge && request.verb != Verb::data) line += ' ' + slot_word(request);
   if (request.verb == Verb::start || request.verb == Verb::keep)
     for (const std::uint32_t limit : {request.memory_mib, request.cpu_percent, request.tasks})
       line += ' ' + std::to_string(limit);
@@ -90,7 +90,7 @@ Outcome<Request> parse_request(std::string_view line) {
   std::string_view rest = line;
   const auto* const verb = std::ranges::find(verbs, take_word(rest));
   if (verb == verbs.end())
-    return std::unexpected("request: unknown word; use start, keep, end, stop, show or purge");
+    return std::unexpected("request: unknown word; use start, keep, end, stop, show, data or purge");
   Request request{.verb = static_cast<Verb>(verb - verbs.begin())};
   take_number(rest, request.port);
   request.service = take_word(rest);
@@ -109,6 +109,7 @@ std::string encode_answer(const Outcome<Answer>& answer) {
   std::string line =
       answer ? "ok " + std::to_string(answer->uid) + ' ' + std::to_string(answer->pid) + ' ' + answer->cgroup
              : std::string(error_prefix) + answer.error();
+  if (answer && answer->has_data) line += " data";
   std::ranges::replace_if(line, [](char c) { return c < ' ' || c > '~'; }, ' ');
   if (line.size() >= max_line_bytes) line = line.substr(0, max_line_bytes - 4) + "...";
   return line + '\n';
@@ -124,6 +125,7 @@ Outcome<Answer> parse_answer(std::string_view line) {
   take_number(rest, answer.uid);
   take_number(rest, answer.pid);
   answer.cgroup = take_word(rest);
+  answer.has_data = take_word(rest) == "data";
   if (encode_answer(answer) != line)
     return std::unexpected("the launcher gave no valid answer; see: journalctl -u 'p2p-admin-launch*'");
   return answer;

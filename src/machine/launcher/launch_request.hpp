@@ -7,8 +7,9 @@
 //   stop PORT SERVICE SLOT                                  kills the unit's processes, and waits until they are gone
 //   show PORT SERVICE SLOT
 //   purge PORT SERVICE                                      deletes account and data; fails while the service runs
+//   data PORT SERVICE                                       asks whether its data folder has files
 //
-//   ok UID PID CGROUP
+//   ok UID PID CGROUP [data]
 //   error MESSAGE
 //
 // SLOT is a number. For the unit of a task it is task-NUMBER, so that no node takes that unit for a copy of the service.
@@ -36,7 +37,7 @@ inline constexpr std::size_t max_line_bytes = 2048;
 template <class T>
 using Outcome = std::expected<T, std::string>;
 
-enum class Verb : std::uint8_t { start, stop, show, purge, keep, end };
+enum class Verb : std::uint8_t { start, stop, show, purge, keep, end, data };
 
 struct Request {
   Verb verb = Verb::show;
@@ -55,6 +56,7 @@ struct Answer {
   std::uint32_t uid = 0;  ///< 0: there is no such account
   std::int32_t pid = 0;   ///< of the runner; 0: it does not run
   std::string cgroup{};   ///< as in /proc/PID/cgroup; empty if the unit has none
+  bool has_data = false;
 
   friend bool operator==(const Answer&, const Answer&) = default;
 };

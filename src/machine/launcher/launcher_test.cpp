@@ -18,6 +18,13 @@ TEST(Launcher, ReadsEachKindOfRequest) {
   EXPECT_EQ(parse_request("purge 8001 shop\n"), (Request{Verb::purge, 8001, "shop"}));
 }
 
+TEST(Launcher, AQuestionAboutDataNamesNoPath) {
+  EXPECT_EQ(parse_request("data 8001 shop\n"), (Request{Verb::data, 8001, "shop"}));
+  for (const char* line : {"data 8001 ../shop\n", "data 8001 shop /etc\n", "data 8001 shop 1\n"})
+    EXPECT_FALSE(parse_request(line)) << line;
+  EXPECT_EQ(parse_answer(encode_answer(Answer{.has_data = true})), Answer{.has_data = true});
+}
+
 TEST(Launcher, RefusesAnythingButANameAndIntegers) {
   for (const char* line : {"", "\n", "run 1 a 1\n", "purge 1 a", "purge 1 a 1\n", "purge 1 a\n\n",
                            "purge 65536 a\n", "stop 1 a\n", "stop 1 a -1\n", "stop 1 a 4294967296\n",

@@ -262,6 +262,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/peer/service-jobs", "-----y"},
     {"POST", "/peer/service-jobs/relayed", "-----y"},
     {"POST", "/peer/stores/relayed", "-----y"},
+    {"POST", "/peer/deployments/data", "-----y"},
     {"POST", "/peer/deployments/relayed", "-----y"},
     {"POST", "/peer/deployments", "-----y"},
     {"POST", "/admin/services/{name}/reload", "---yy-"},

@@ -43,6 +43,15 @@ class ServiceLoader {
   /// Whether the registry knows all services that were in the folder at the start.
   [[nodiscard]] virtual bool first_scan_done() const = 0;
 
+  struct DataLook {
+    bool has_files = false;
+    bool is_costly = false;  ///< the launcher had to be asked
+  };
+  using DataDone = std::move_only_function<void(Result<DataLook>)>;
+  /// Finds out whether the service has data on this node right now, under whichever account. It need not run, or even be
+  /// installed. `done` runs in a later turn. After an error, the answer is not known.
+  virtual void look_for_data(const std::string& folder, DataDone done) = 0;
+
   /// With a `fence` the service starts. Otherwise it waits, stands by or, with Lease::none, fails.
   struct LeaseAnswer {
     ServiceSlot::Lease lease{};

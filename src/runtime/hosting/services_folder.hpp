@@ -100,6 +100,7 @@ class ServicesFolder final : public ServiceLoader {
   [[nodiscard]] bool is_busy(std::string_view folder) const override;
   [[nodiscard]] bool has_stopping_unit(const std::string& folder) const override;
   [[nodiscard]] bool first_scan_done() const override { return first_scan_done_; }
+  void look_for_data(const std::string& folder, DataDone done) override;
 
  private:
   /// What is to happen to a folder as soon as its running job has ended. Each includes the ones before.

@@ -19,6 +19,12 @@ void ScriptedLoader::stop() {
   for (auto& [name, folder] : folders_) cancel_load(folder);
 }
 
+void ScriptedLoader::look_for_data(const std::string& name, DataDone done) {
+  node_.loop.post_after(1ms, [path = services_dir_ + ".data/" + name, done = std::move(done)]() mutable {
+    done(DataLook{.has_files = ::access(path.c_str(), F_OK) == 0});
+  });
+}
+
 bool ScriptedLoader::reload(const std::string& name) {
   const auto found = folders_.find(name);
   if (is_stopped_ || found == folders_.end()) return false;

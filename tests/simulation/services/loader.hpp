@@ -31,6 +31,8 @@ class ScriptedLoader final : public ServiceLoader {
   [[nodiscard]] bool is_busy(std::string_view name) const override;
   [[nodiscard]] bool has_stopping_unit(const std::string& /*name*/) const override { return false; }
   [[nodiscard]] bool first_scan_done() const override { return has_scanned_; }
+  /// A service has data if SERVICES_DIR.data/NAME exists.
+  void look_for_data(const std::string& name, DataDone done) override;
 
  private:
   struct Folder {

@@ -135,6 +135,7 @@ ROUTES = [
     ("POST", "/peer/service-jobs", "node"),
     ("POST", "/peer/service-jobs/relayed", "node"),
     ("POST", "/peer/stores/relayed", "node"),
+    ("POST", "/peer/deployments/data", "node"),
     ("POST", "/peer/deployments/relayed", "node"),
     ("POST", "/peer/deployments", "node"),
     ("GET", "/config", "admin"),

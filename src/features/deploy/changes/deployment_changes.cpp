@@ -133,47 +133,58 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const s
     if (page) page->widens_to = std::move(added);
     (*respond)(std::move(page));
   };
-  fleet_.ask_all(request.service, [this, service = request.service, next = std::move(begin)]() mutable {
-    own_reports_.report_one(service, std::move(next));
-  });
+  fleet_.ask_all(
+      request.service,
+      [this, service = request.service, next = std::move(begin)]() mutable {
+        own_reports_.report_one(service, std::move(next));
+      },
+      request.service);
 }
 
 void DeploymentChanges::roll_back(const std::string& service, const DeploymentRollback& request,
                                   const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   done = checking_variables(std::move(done));
-  fleet_.ask_all({}, [this, service, request, by, done = std::move(done)]() mutable {
-    if (auto readable = table_.snapshot().check_readable(service); !readable)
-      return done(fail(readable.error()));
-    const FleetNodes nodes = fleet_.nodes();
-    done(change(service, nodes, request.is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
-      if (current == nullptr) return fail(no_deployment(service));
-      Result<Deployment> next =
-          plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())}, request);
-      if (next && by.role != Role::admin && selector_value(next->select) != selector_value(current->select))
-        pin_to_selected_nodes(*next, nodes);
-      return next;
-    }));
-  });
+  fleet_.ask_all(
+      {},
+      [this, service, request, by, done = std::move(done)]() mutable {
+        if (auto readable = table_.snapshot().check_readable(service); !readable)
+          return done(fail(readable.error()));
+        const FleetNodes nodes = fleet_.nodes();
+        done(change(service, nodes, request.is_dry_run, by,
+                    [&](const Deployment* current) -> Result<Deployment> {
+                      if (current == nullptr) return fail(no_deployment(service));
+                      Result<Deployment> next =
+                          plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())}, request);
+                      if (next && by.role != Role::admin &&
+                          selector_value(next->select) != selector_value(current->select))
+                        pin_to_selected_nodes(*next, nodes);
+                      return next;
+                    }));
+      },
+      service);
 }
 
 void DeploymentChanges::remove(const std::string& service, bool is_dry_run, const std::string& if_match,
                                const Caller& by, Done done) {
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
-  fleet_.ask_all({}, [this, service, is_dry_run, if_match, by, done = std::move(done)]() mutable {
-    const Result<void> readable = table_.snapshot().check_readable(service);
-    // Rules apply to nodes, and those of a skipped row are unknown.
-    if (!readable && by.role != Role::admin)
-      return done(fail(Error(readable.error()).with("hint", "removing it requires the admin role")));
-    const Author author{by.subject, rfc3339(node_.clock.wall())};
-    const FleetNodes nodes = fleet_.nodes();
-    done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
-      if (auto same = check_unchanged(service, current, if_match); !same) return fail(same.error());
-      if (!readable) return plan_skipped_removal(service, nodes, author);
-      if (current == nullptr) return fail(no_deployment(service));
-      return plan_removal(*current, nodes, author);
-    }));
-  });
+  fleet_.ask_all(
+      {},
+      [this, service, is_dry_run, if_match, by, done = std::move(done)]() mutable {
+        const Result<void> readable = table_.snapshot().check_readable(service);
+        // Rules apply to nodes, and those of a skipped row are unknown.
+        if (!readable && by.role != Role::admin)
+          return done(fail(Error(readable.error()).with("hint", "removing it requires the admin role")));
+        const Author author{by.subject, rfc3339(node_.clock.wall())};
+        const FleetNodes nodes = fleet_.nodes();
+        done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+          if (auto same = check_unchanged(service, current, if_match); !same) return fail(same.error());
+          if (!readable) return plan_skipped_removal(service, nodes, author);
+          if (current == nullptr) return fail(no_deployment(service));
+          return plan_removal(*current, nodes, author);
+        }));
+      },
+      service);
 }
 
 DeploymentChanges::Done DeploymentChanges::checking_variables(std::string package,

@@ -234,6 +234,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
       found != services_.end() && (!found->second.installed.empty() || found->second.work != Work::none);
   ServiceReport report{.service = name};
   report.is_node_stopping = loaded.is_node_stopping;
+  report.has_data = loaded.has_data;
   report.is_by_hand = !is_ours && loaded.state != LoadedState::absent;
   if (found == services_.end()) return report;
   const Service& service = found->second;

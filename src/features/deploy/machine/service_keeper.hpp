@@ -58,6 +58,7 @@ class ServiceKeeper final : public StoreProblems {
     Instant crashed_at{};  ///< the process of the version in the folder, even if it is being started again
     std::string crash{};   ///< its cause; for a program, followed by the last lines
     bool is_node_stopping = false;
+    std::optional<bool> has_data{};  ///< as in ServiceReport
     // Only of programs.
     bool is_program = false, is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
     std::string proxy_failure{};                                           ///< likewise

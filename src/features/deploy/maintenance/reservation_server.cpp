@@ -71,7 +71,7 @@ void ReservationServer::survey(std::move_only_function<void(const Availability&)
         std::ranges::any_of(table_.snapshot().deployments, is_there))
       holders.push_back(node.id);
   }
-  fleet_.refresh(std::move(holders), {}, [this, began = node_.clock.now(), done = std::move(done)]() mutable {
+  fleet_.survey(std::move(holders), [this, began = node_.clock.now(), done = std::move(done)]() mutable {
     done(availability(began));
   });
 }

@@ -63,7 +63,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
         all.services.emplace_back(ServiceCopies{.service = deployment.service,
                                                 .can_move = deployment.has_number(),
                                                 .is_exclusive = deployment.is_exclusive(),
-                                                .failover = deployment.failover().setting});
+                                                .failover = deployment.failover().setting,
+                                                .is_stateful = deployment.is_stateful()});
     if (deployment.copies) {
       service.among = deployment.copies->among;
       service.credential = deployment.copies->credential;
@@ -78,6 +79,7 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
       if (holds_copy(deployment, node)) {
         service.copies.push_back(known_copy(deployment, node, fresh_from));
         service.copies.back().is_unlisted = is_unlisted;
+        service.copies.back().has_data = node.has_data(deployment);
         service.copies.back().is_deselected =
             service.among && node.neighbours.empty() && !service.among->matches(node.row);
         if (const ServiceReport* const own = node.report(deployment.service);

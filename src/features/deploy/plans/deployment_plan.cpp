@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "deploy/data/data_record.hpp"
 #include "deploy/placement/placement.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/plans/plan_nodes.hpp"
@@ -298,6 +299,7 @@ Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fle
       .service = current.service, .package = {}, .select = current.select, .by = author.by, .at = author.at};
   next.rollout = {.status = RolloutStatus::done, .removes = nodes_losing_service(current, next, fleet)};
   next.programs = current.programs;
+  keep_data_record(current, next);
   return next;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "fleet/broadcast.hpp"
 #include "fleet/fan_out.hpp"
@@ -23,6 +24,12 @@ void find_neighbours(FleetNodes& fleet) {
   for (FleetNode& node : fleet)
     for (auto [at, end] = rows.equal_range(node.folder); at != end; ++at)
       if (at->second != &node.row) node.neighbours.push_back(*at->second);
+}
+
+std::function<void()> after_two_calls(Job done) {
+  return [state = std::make_shared<std::pair<int, Job>>(2, std::move(done))] {
+    if (--state->first == 0) std::exchange(state->second, nullptr)();
+  };
 }
 
 }  // namespace
@@ -105,9 +112,17 @@ void FleetView::refresh(std::vector<std::string> ids, std::chrono::milliseconds 
   reports_.refresh(std::move(ids), max_age, table_.snapshot().version, {}, std::move(done));
 }
 
-void FleetView::ask_all(const std::string& also, Job done) {
+void FleetView::survey(std::vector<std::string> ids, Job done) {
+  const auto half_done = after_two_calls(std::move(done));
+  data_.refresh(DataWatch::all_services, half_done);
+  reports_.refresh(std::move(ids), {}, table_.snapshot().version, {}, half_done, DataWatch::all_services);
+}
+
+void FleetView::ask_all(const std::string& also, Job done, const std::string& data) {
   table_.refresh();
-  reports_.refresh(nodes_to_ask(), {}, table_.snapshot().version, also, std::move(done));
+  const auto half_done = after_two_calls(std::move(done));
+  data_.refresh(data, half_done);
+  reports_.refresh(nodes_to_ask(), {}, table_.snapshot().version, also, half_done, data);
 }
 
 void FleetView::poll(const std::set<std::string>& ids, Job done) {

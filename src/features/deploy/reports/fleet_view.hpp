@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "deploy/data/data_watch.hpp"
 #include "deploy/machine/service_keeper.hpp"
 #include "deploy/reports/node_reports.hpp"
 #include "deploy/table/deployment_store.hpp"
@@ -21,11 +22,12 @@ namespace p2p {
 class FleetView {
  public:
   /// `own_drain` tells how far the drain of this node is.
-  FleetView(DeployContext& node, DeploymentStore& table, const ServiceKeeper& keeper,
+  FleetView(DeployContext& node, DeploymentStore& table, const ServiceKeeper& keeper, DataWatch& data,
             std::function<DrainStage()> own_drain)
       : node_(node),
         table_(table),
         keeper_(keeper),
+        data_(data),
         own_drain_(std::move(own_drain)),
         reports_(node.peers, node.leadership) {}
 
@@ -44,8 +46,11 @@ class FleetView {
   [[nodiscard]] std::vector<std::string> nodes_to_ask() const;
   /// Asks those of `ids` whose last report is older than `max_age`.
   void refresh(std::vector<std::string> ids, std::chrono::milliseconds max_age, Job done);
-  /// Asks all `nodes_to_ask`. They also report on the service `also`, which need not be deployed.
-  void ask_all(const std::string& also, Job done);
+  /// For a plan: asks `ids`, which first look at their data folders, as this node does.
+  void survey(std::vector<std::string> ids, Job done);
+  /// Asks all `nodes_to_ask`. They also report on the service `also`, which need not be deployed, and first look at the
+  /// data folder of the service `data`.
+  void ask_all(const std::string& also, Job done, const std::string& data = {});
   /// Asks each of `ids` for a report, unless an earlier poll of that node is still in flight.
   void poll(const std::set<std::string>& ids, Job done);
 
@@ -53,6 +58,7 @@ class FleetView {
   DeployContext& node_;
   DeploymentStore& table_;
   const ServiceKeeper& keeper_;
+  DataWatch& data_;
   const std::function<DrainStage()> own_drain_;
   NodeReports reports_;
   std::set<std::string> polled_;  // the nodes whose report `poll` awaits

@@ -37,14 +37,15 @@ NodeReports::NodeReports(Peers& peers, const Leadership& leadership)
 }
 
 void NodeReports::refresh(std::vector<std::string> nodes, std::chrono::milliseconds max_age,
-                          std::uint64_t version, const std::string& also, Job done) {
+                          std::uint64_t version, const std::string& also, Job done, std::string_view data) {
   const Instant now = peers_.loop().clock().now();
   std::erase_if(nodes, [&](const std::string& node) {
     const Report* const known = find(node);
     return known != nullptr && now - known->at < max_age;
   });
-  const auto ask = [this, body = Value{{"version", version}, {"service", also}}](
-                       std::size_t, const std::string& node, NodeDone asked) {
+  Value body{{"version", version}, {"service", also}};
+  if (!data.empty()) body.set("data", data);
+  const auto ask = [this, body = std::move(body)](std::size_t, const std::string& node, NodeDone asked) {
     ask_directly(std::make_shared<Poll>(Poll{node, body, std::move(asked)}));
   };
   fan_out(peers_.loop(), std::move(nodes), Peers::request_rules, ask,

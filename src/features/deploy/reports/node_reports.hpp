@@ -39,9 +39,9 @@ class NodeReports {
   NodeReports(Peers& peers, const Leadership& leadership);
 
   /// Gets a report from the nodes whose last one is older than `max_age`. `done` runs when each has responded or failed. `also`: a
-  /// service that no deployment has.
+  /// service that no deployment has. `data`: the service at whose data folder they look first, as for DataWatch::refresh.
   void refresh(std::vector<std::string> nodes, std::chrono::milliseconds max_age, std::uint64_t version,
-               const std::string& also, Job done);
+               const std::string& also, Job done, std::string_view data = {});
   /// The last report; null when there is none.
   [[nodiscard]] const Report* find(std::string_view node) const;
   [[nodiscard]] bool has_responded(const std::string& node) const {

@@ -20,8 +20,8 @@ bool is_folder_gone(const std::filesystem::path& folder) {
 }  // namespace
 
 OwnReports::OwnReports(DeployContext& node, DeploymentStore& table, const ServiceKeeper& keeper,
-                       const Drainer& drainer)
-    : node_(node), table_(table), keeper_(keeper), drainer_(drainer) {
+                       const Drainer& drainer, DataWatch& data)
+    : node_(node), table_(table), keeper_(keeper), drainer_(drainer), data_(data) {
   node.peers.handle(report_route,
                     [this](const PeerCall& call, NodeDone reply) { serve(call, std::move(reply)); });
 }
@@ -34,8 +34,11 @@ void OwnReports::serve(const PeerCall& call, NodeDone reply) {
         fail(Errc::invalid_request,
              "refused a malformed request for deployment status from another node: expected the fields "
              "version (a whole number) and service (a string); check that both nodes run the same release"));
-  report(call.from.subject, static_cast<std::uint64_t>(version.as_int()), service.as_string().substr(0, 64),
-         std::move(reply));
+  const Value& data = call.body["data"];
+  data_.refresh(data.is_string() ? data.as_string() : std::string(),
+                [this, from = call.from.subject, known = static_cast<std::uint64_t>(version.as_int()),
+                 also = service.as_string().substr(0, 64),
+                 reply = std::move(reply)]() mutable { report(from, known, also, std::move(reply)); });
 }
 
 void OwnReports::report(const std::string& from, std::uint64_t version, const std::string& also,

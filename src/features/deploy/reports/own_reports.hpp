@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "deploy/data/data_watch.hpp"
 #include "deploy/machine/service_keeper.hpp"
 #include "deploy/maintenance/drainer.hpp"
 #include "deploy/table/deployment_store.hpp"
@@ -18,8 +19,8 @@ namespace p2p {
 class OwnReports {
  public:
   /// Registers its route.
-  OwnReports(DeployContext& node, DeploymentStore& table, const ServiceKeeper& keeper,
-             const Drainer& drainer);
+  OwnReports(DeployContext& node, DeploymentStore& table, const ServiceKeeper& keeper, const Drainer& drainer,
+             DataWatch& data);
 
   /// As ServiceKeeper::report. For a folder that was installed by hand, it adds the hash that its package would have.
   void report_one(const std::string& service, std::move_only_function<void(ServiceReport)> done);
@@ -33,6 +34,7 @@ class OwnReports {
   DeploymentStore& table_;
   const ServiceKeeper& keeper_;
   const Drainer& drainer_;
+  DataWatch& data_;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

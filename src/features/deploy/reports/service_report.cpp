@@ -90,6 +90,7 @@ Value ServiceReport::to_value() const {
   if (fetch_progress > 0) value.set("fetch_progress", fetch_progress);
   if (waits_for_calls) value.set("waits_for_calls", true);
   if (is_node_stopping) value.set("node_stopping", true);
+  if (has_data) value.set("has_data", *has_data);
   return value;
 }
 
@@ -115,6 +116,7 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .fetch_progress = value["fetch_progress"].get<std::int64_t>(),
         .waits_for_calls = value["waits_for_calls"].get<bool>(),
         .is_node_stopping = value["node_stopping"].get<bool>(),
+        .has_data = value["has_data"].is_null() ? std::nullopt : std::optional(value["has_data"].get<bool>()),
         .output = value["output"].get<std::string>().substr(0, 4096),
         .is_stopping = value["stopping"].get<bool>(),
         .ends_with_node = value["ends_with_node"].get<bool>(),

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "deploy/data/data_record.hpp"
 #include "deploy/rollouts/rollback_steps.hpp"
 
 namespace p2p {
@@ -336,6 +337,7 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
     next.epochs = current->epochs;
     next.claimed_nodes = current->claimed_nodes;
     next.unknown = current->unknown;
+    keep_data_record(*current, next);
     next.programs.insert(current->programs.begin(), current->programs.end());
     for (const std::string& package : current->stop_first_packages)
       if (std::ranges::count(next.stop_first_packages, package) == 0)

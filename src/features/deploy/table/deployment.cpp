@@ -8,6 +8,7 @@
 
 #include "archive/package.hpp"
 #include "base/json/json.hpp"
+#include "deploy/data/data_record.hpp"
 
 namespace p2p {
 namespace {
@@ -23,6 +24,15 @@ void add_package_hashes(const Value& value, std::vector<std::string>& hashes) {
     if (is_package_hash(key)) hashes.push_back(key);
     add_package_hashes(member, hashes);
   }
+}
+
+/// `reconcile` merges the members that are left out.
+std::string content_of_deployment(const Value& row) {
+  Object content = row.as_object();
+  std::erase_if(content, [](const auto& member) {
+    return member.first == "epochs" || member.first.starts_with("data_");
+  });
+  return json::dump(Value(std::move(content)));
 }
 
 }  // namespace
@@ -227,7 +237,7 @@ std::vector<TableRows> DeploymentTable::rows() {
            .noun = "deployment",
            .name = [](const Value& row) { return row["service"].as_string(); },
            .intent = [](const Value& row) { return row["at"].as_string() + ' ' + row["by"].as_string(); },
-           .content = [](const Value& row) { return json::dump(Value(row).set("epochs", nullptr)); }}};
+           .content = &content_of_deployment}};
 }
 
 /// Runs on the result of a merge. The epochs of a service must never decrease, since stores refuse a replaced copy by them.
@@ -239,6 +249,7 @@ void DeploymentTable::reconcile(const DeploymentTable& replica) {
   last_epoch = std::max(last_epoch, replica.last_epoch);
   for (Deployment& deployment : deployments) {
     const Deployment* const other = replica.find(deployment.service);
+    if (other != nullptr) merge_data_record(*other, deployment);
     if (other == nullptr || other->epochs == deployment.epochs) continue;
     std::uint64_t highest = 0;
     for (const auto& [node, epoch] : other->epochs) highest = std::max(highest, epoch);

@@ -164,8 +164,11 @@ struct Deployment {
   std::vector<std::string> claimed_nodes{};
   std::vector<std::string> stop_first_packages{};  ///< those with reload = "stop-first"
   std::vector<std::string> stateful_packages{};    ///< those with stateful = true
-  /// Sorted ids of the nodes whose data folder had files when they last reported, also those that are off.
+  /// Sorted ids of the nodes on which it has or had data, also those that are off or hold no copy. See data_record.hpp.
   std::vector<std::string> data_nodes{};
+  std::vector<std::string>
+      data_lost_on{};  ///< those of them whose copy has since started with an empty folder
+  std::vector<std::string> data_left_on{};  ///< those of them whose copy was replaced by one on another node
   UnknownMembers unknown{};
   static const DocumentType document;
 

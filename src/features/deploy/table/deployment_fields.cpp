@@ -146,6 +146,8 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::stop_first_packages>("stop_first").omit_empty(),
     field<&Deployment::stateful_packages>("stateful").omit_empty(),
     field<&Deployment::data_nodes>("data_nodes").omit_empty(),
+    field<&Deployment::data_lost_on>("data_lost_on").omit_empty(),
+    field<&Deployment::data_left_on>("data_left_on").omit_empty(),
     field<&Deployment::rollout>("rollout").required(),
     field<&Deployment::credential>("credential")
         .omit_empty()

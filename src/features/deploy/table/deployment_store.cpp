@@ -10,6 +10,7 @@
 
 #include "base/secrets/digest.hpp"
 #include "deploy/cluster_files.hpp"
+#include "deploy/data/data_record.hpp"
 #include "deploy/reports/node_reports.hpp"
 #include "deploy/table/kept_options.hpp"
 #include "fleet/format_permit.hpp"
@@ -124,6 +125,10 @@ DeploymentStore::Edit DeploymentStore::with_epochs(Edit edit) {
     Result<void> edited = edit(table);
     if (edited) failovers_.carry_over(before, table, node_.clock.now());
     if (edited) table.assign_epochs(highest_epoch_, node_.clock.wall());
+    for (Deployment& deployment : table.deployments)
+      if (const Deployment* const earlier =
+              deployment.data_nodes.empty() ? nullptr : before.find(deployment.service))
+        note_data_left(*earlier, deployment);
     return edited;
   };
 }

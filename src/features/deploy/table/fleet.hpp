@@ -55,6 +55,13 @@ struct FleetNode {
     const ServiceReport* const known = report(service);
     return known != nullptr && !known->is_by_hand ? known->package : "";
   }
+  /// By its last report if it responds, and otherwise by the table.
+  [[nodiscard]] bool has_data(const Deployment& deployment) const {
+    const ServiceReport* const known = report(deployment.service);
+    const std::optional<bool> reported = known == nullptr ? std::nullopt : known->has_data;
+    if (reported && !is_off && !is_silent) return *reported;
+    return reported.value_or(false) || deployment.had_data_on(id);
+  }
   /// False for a machine that is off and not in the inventory, such as an ephemeral one.
   [[nodiscard]] bool is_expected() const { return !is_off || row.in_inventory; }
   [[nodiscard]] Wanted wanted(const Deployment& deployment) const {

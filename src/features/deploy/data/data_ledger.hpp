@@ -1,0 +1,40 @@
+// DataLedger: keeps the table's record of data folders true. Each node compares the table with what its DataWatch sees, and
+// tells the writer for as long as they differ. So the writer polls nobody, and a failover or a restore loses no news.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "deploy/data/data_watch.hpp"
+#include "deploy/table/deployment_store.hpp"
+
+namespace p2p {
+
+class DataLedger {
+ public:
+  /// Registers its route.
+  DataLedger(DeployContext& node, DeploymentStore& table, const DataWatch& watch);
+
+  /// Call it once a second.
+  void tick();
+
+ private:
+  using News = std::map<std::string, DataNews>;  // by service
+
+  [[nodiscard]] News own_news() const;
+  void tell_writer();
+  [[nodiscard]] Result<Value> receive(const PeerCall& call);
+  void record();
+
+  DeployContext& node_;
+  DeploymentStore& table_;
+  const DataWatch& watch_;
+  News told_;
+  Instant told_at_{}, recorded_at_{};
+  std::map<std::string, News> received_;  // by node
+};
+
+}  // namespace p2p

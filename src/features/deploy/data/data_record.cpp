@@ -1,0 +1,81 @@
+#include "deploy/data/data_record.hpp"
+
+#include <algorithm>
+
+namespace p2p {
+namespace {
+
+bool add_sorted_id(std::vector<std::string>& ids, const std::string& id) {
+  const auto at = std::ranges::lower_bound(ids, id);
+  if (at != ids.end() && *at == id) return false;
+  ids.insert(at, id);
+  return true;
+}
+
+bool is_data_news(const Deployment& deployment, const NodeRow& node, DataNews news) {
+  const bool is_placed = deployment.is_placed_on(node);
+  if (news == DataNews::found) return is_placed && !deployment.had_data_on(node.id);
+  if (!deployment.had_data_on(node.id) || std::ranges::count(deployment.data_lost_on, node.id) > 0)
+    return false;
+  // A stateful copy does not start on an empty folder, for as long as its entry stays.
+  if (is_placed && deployment.is_stateful()) return false;
+  return is_placed || news == DataNews::emptied;
+}
+
+/// Whether the change from `before` to `after` starts a copy elsewhere instead of the one on `node`.
+bool replaces_copy(const Deployment& before, const Deployment& after, const std::string& node) {
+  if (before.at == after.at && before.select.nodes == after.select.nodes) return false;
+  if (before.at == after.at)  // the writer has placed the copies anew
+    return after.has_number() && before.epochs.contains(node) && !after.epochs.contains(node);
+  const Rollout& rollout = after.rollout;
+  return after.is_rolling() && !rollout.is_canary && rollout.find(node) == nullptr &&
+         std::ranges::any_of(rollout.nodes, [](const RolloutNode& part) { return part.before.empty(); });
+}
+
+}  // namespace
+
+std::optional<DataNews> data_news(const Deployment& deployment, const NodeRow& node, const DataSight& sight) {
+  if (sight.began_empty && sight.is_running && is_data_news(deployment, node, DataNews::lost))
+    return DataNews::lost;
+  if (sight.has_files == true && is_data_news(deployment, node, DataNews::found)) return DataNews::found;
+  if (sight.was_emptied && is_data_news(deployment, node, DataNews::emptied)) return DataNews::emptied;
+  return std::nullopt;
+}
+
+bool record_data_news(Deployment& deployment, const NodeRow& node, DataNews news) {
+  if (!is_data_news(deployment, node, news)) return false;
+  if (news == DataNews::emptied)
+    forget_data(deployment, node.id);
+  else
+    add_sorted_id(news == DataNews::found ? deployment.data_nodes : deployment.data_lost_on, node.id);
+  return true;
+}
+
+void forget_data(Deployment& deployment, const std::string& node) {
+  for (auto* const ids : {&deployment.data_nodes, &deployment.data_lost_on, &deployment.data_left_on})
+    std::erase(*ids, node);
+}
+
+void keep_data_record(const Deployment& current, Deployment& next) {
+  next.data_nodes = current.data_nodes;
+  next.data_lost_on = current.data_lost_on;
+  next.data_left_on = current.data_left_on;
+}
+
+void merge_data_record(const Deployment& other, Deployment& own) {
+  for (const auto list : {&Deployment::data_nodes, &Deployment::data_lost_on, &Deployment::data_left_on})
+    for (const std::string& id : other.*list) add_sorted_id(own.*list, id);
+}
+
+void note_data_left(const Deployment& before, Deployment& after) {
+  for (const std::string& node : after.data_nodes) {
+    const bool has_returned = (after.epochs.contains(node) && !before.epochs.contains(node)) ||
+                              (before.at != after.at && after.rollout.find(node) != nullptr);
+    if (replaces_copy(before, after, node))
+      add_sorted_id(after.data_left_on, node);
+    else if (has_returned)
+      std::erase(after.data_left_on, node);
+  }
+}
+
+}  // namespace p2p

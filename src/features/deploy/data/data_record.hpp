@@ -1,0 +1,44 @@
+// What the table of deployments remembers about the data folders of a service, and how that changes.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "deploy/table/deployment.hpp"
+
+namespace p2p {
+
+/// What a node tells the writer when the table is wrong about its data folder.
+enum class DataNews {
+  found,   ///< the folder has files
+  lost,    ///< the copy has started with an empty folder, although it had data
+  emptied  ///< the node has seen the files being deleted, so its disk was not replaced
+};
+
+/// What a node has seen of one data folder since the node has started.
+struct DataSight {
+  std::optional<bool> has_files{};
+  bool began_empty = false;  ///< the first look found nothing, and the table may not know that yet
+  bool was_emptied = false;  ///< it had files, and has been empty for long enough
+  bool is_running = false;   ///< the copy
+};
+
+/// What the node with this row has to tell the writer.
+[[nodiscard]] std::optional<DataNews> data_news(const Deployment& deployment, const NodeRow& node,
+                                                const DataSight& sight);
+/// Returns whether the row has changed. News that does not apply to it, such as outdated news, is ignored.
+bool record_data_news(Deployment& deployment, const NodeRow& node, DataNews news);
+
+/// The table no longer expects data on the node, which also ends the warnings about it. A copy there that has files
+/// reports them again.
+void forget_data(Deployment& deployment, const std::string& node);
+/// Gives a row that takes the place of `current` what that knows about data.
+void keep_data_record(const Deployment& current, Deployment& next);
+/// Adds what another replica knows. An entry too many causes a warning, whereas a missing one hides a loss.
+void merge_data_record(const Deployment& other, Deployment& own);
+/// Updates `data_left_on` after the row has changed.
+void note_data_left(const Deployment& before, Deployment& after);
+
+}  // namespace p2p

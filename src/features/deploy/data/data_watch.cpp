@@ -1,0 +1,122 @@
+#include "deploy/data/data_watch.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::seconds shortest_look_pause{2}, pause_after_failed_look{15};
+/// Each request to the launcher starts a process, and adds lines to the journal.
+constexpr std::chrono::seconds longest_look_pause{300}, longest_pause_of_empty_stateful{30};
+/// Shorter than the time after which a report is requested a second time.
+constexpr std::chrono::milliseconds longest_look_wait{900};
+/// A folder that is often empty for a moment, such as a queue's, must not cause a write of the table each time.
+constexpr std::chrono::minutes until_emptied{5};
+
+}  // namespace
+
+/// Most services write their first file soon after they have started.
+std::chrono::nanoseconds DataWatch::pause_after_look(const Folder& folder) {
+  if (folder.has_failed) return pause_after_failed_look;
+  if (!folder.is_costly) return shortest_look_pause;
+  if (folder.has_files == true) return longest_look_pause;
+  return std::clamp<std::chrono::nanoseconds>(
+      folder.looked_at - std::max(folder.started_at, folder.changed_at), shortest_look_pause,
+      folder.is_stateful ? longest_pause_of_empty_stateful : longest_look_pause);
+}
+
+bool DataWatch::is_running(const std::string& service) const {
+  const ServiceSlot* const slot = node_.services.find_folder(service);
+  return slot != nullptr && slot->running != nullptr;
+}
+
+void DataWatch::watch(const DeploymentTable& table) {
+  std::set<std::string> services;
+  for (const ServiceVersions::Installed& each : versions_.installed()) services.insert(each.service);
+  for (const Deployment& deployment : table.deployments)
+    if (deployment.had_data_on(node_.facts.node_id)) services.insert(deployment.service);
+  std::erase_if(folders_,
+                [&](const auto& each) { return !each.second.is_looking && !services.contains(each.first); });
+  for (const std::string& service : services) {
+    const auto [at, is_new] = folders_.try_emplace(service);
+    Folder& folder = at->second;
+    if (const Deployment* const deployment = table.find(service)) {
+      folder.is_stateful = deployment->is_stateful();
+      // From then on, the table's entry is about the files that the folder has now.
+      if (!deployment->had_data_on(node_.facts.node_id) || (folder.is_stateful && folder.had_files) ||
+          std::ranges::count(deployment->data_lost_on, node_.facts.node_id) > 0)
+        folder.began_empty = false;
+    }
+    if (is_running(service)) folder.started_at = node_.services.find_folder(service)->running_since;
+    if (is_new || node_.clock.now() - folder.looked_at >= pause_after_look(folder)) look(service, folder);
+  }
+}
+
+void DataWatch::refresh(std::string_view service, Job done) {
+  const auto shared = std::make_shared<Job>(std::move(done));
+  for (auto& [name, folder] : folders_)
+    if (service == all_services || service == name) folder.waiting.push_back(shared);
+  if (shared.use_count() == 1) return (*shared)();
+  node_.loop.post_at(node_.clock.now() + longest_look_wait,
+                     [alive = std::weak_ptr(alive_), unanswered = std::weak_ptr(shared)] {
+                       const std::shared_ptr<Job> job = unanswered.lock();
+                       if (!alive.expired() && job && *job) std::exchange(*job, nullptr)();
+                     });
+  for (auto& [name, folder] : folders_) {
+    // Otherwise these would pile up behind a look that hangs.
+    std::erase_if(folder.waiting, [](const std::shared_ptr<Job>& job) { return !*job; });
+    if (!folder.waiting.empty()) look(name, folder);
+  }
+}
+
+void DataWatch::look(const std::string& service, Folder& folder) {
+  if (std::exchange(folder.is_looking, true)) return;
+  node_.loader.look_for_data(
+      service, [this, alive = std::weak_ptr(alive_), service, waiting = std::exchange(folder.waiting, {})](
+                   const Result<ServiceLoader::DataLook>& found) mutable {
+        if (alive.expired()) return;
+        Folder& same = folders_.at(service);
+        take(service, same, found);
+        if (!same.waiting.empty()) look(service, same);
+        for (const std::shared_ptr<Job>& job : std::exchange(waiting, {}))
+          if (job.use_count() == 1 && *job) std::exchange(*job, nullptr)();
+      });
+}
+
+void DataWatch::take(const std::string& service, Folder& folder,
+                     const Result<ServiceLoader::DataLook>& found) {
+  folder.is_looking = false;
+  folder.looked_at = node_.clock.now();
+  if (!std::exchange(folder.has_failed, !found) && !found)
+    node_.log.warn("Deploy", "{}: cannot find out whether it has data: {}", service, found.error().message());
+  if (!found) {
+    if (folder.has_files == false) folder.has_files.reset();
+    return;
+  }
+  if (folder.changed_at == Instant{}) folder.began_empty = !found->has_files;
+  // Someone has put the data back before the copy has started.
+  if (const ServiceSlot* const slot = node_.services.find_folder(service);
+      found->has_files && folder.started_at == Instant{} &&
+      (slot == nullptr || slot->status == ServiceStatus::stopped))
+    folder.began_empty = false;
+  if (folder.has_files != found->has_files) folder.changed_at = folder.looked_at;
+  folder.has_files = found->has_files;
+  folder.had_files = folder.had_files || found->has_files;
+  folder.is_costly = found->is_costly;
+}
+
+DataSight DataWatch::sight(const std::string& service) const {
+  const auto found = folders_.find(service);
+  if (found == folders_.end()) return {};
+  const Folder& folder = found->second;
+  const bool is_settled =
+      node_.services.find_folder(service) == nullptr || folder.looked_at - folder.changed_at >= until_emptied;
+  return {.has_files = folder.has_files,
+          .began_empty = folder.began_empty,
+          .was_emptied = folder.had_files && folder.has_files == false && is_settled,
+          .is_running = is_running(service)};
+}
+
+}  // namespace p2p
