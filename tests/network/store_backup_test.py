@@ -119,6 +119,24 @@ class Backups(QuorumCase):
         self.assertIn("has no usable snapshot", self.restore("hopeless.tar"))
         until(lambda: ask(self.web, "store_get", ROWS[0])["reason"] == "store_damaged", self.logs)
 
+    def test_a_damaged_log_is_reported(self):
+        for _ in range(10):
+            last = self.commit()
+        self.hub.stop(signal.SIGKILL)
+        self.database.with_suffix(".db-wal").unlink()
+        self.hub.start("coordinator")
+        self.assertLess(self.served(), last)
+        until(lambda: "has lost confirmed writes" in self.hub.ran("status").stdout, self.logs)
+        self.database.with_suffix(".lost").unlink()
+        until(lambda: "confirmed writes" not in self.hub.ran("status").stdout, self.logs)
+
+    def test_a_running_writer_falls_back_to_its_snapshot(self):
+        last = self.commit()
+        self.database.write_bytes(b"")
+        self.assertLess(self.served(), last)
+        until(lambda: "restored from its snapshot" in self.hub.ran("status").stdout, self.logs)
+        self.assertEqual(self.commit(), self.served())
+
     def check_fallback(self, last, torn):
         self.assertLess(self.served(), last)
         self.assertEqual(self.database.with_suffix(".db.damaged").read_bytes(), torn)

@@ -230,9 +230,8 @@ class Followers(QuorumCase):
 
         self.damage(hub)
         until(lambda: ask(self.web, "store_get", "later")["reason"] == "store_damaged", self.logs)
-        hub.stop()
         done("install", "-m600", f"-o{hub.user}", standby.state / "stores/notes.snapshot", hub.state / "stores")
-        hub.start("coordinator")
+        until((hub.state / "stores/notes.fallback").exists, self.logs)
         self.assertEqual((self.first_read("later"), saved(hub)), (5, good))
 
         hub.stop()

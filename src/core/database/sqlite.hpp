@@ -57,6 +57,8 @@ class Sqlite {
   [[nodiscard]] Result<void> deserialize(std::string_view bytes);
   [[nodiscard]] Result<void> assign(Sqlite& source);
 
+  /// Whether this connection's last write, and with it all earlier ones, has been synced.
+  [[nodiscard]] bool is_synced() const { return last_write_ != Access::write; }
   [[nodiscard]] const std::string& name() const { return name_; }
   /// Empty in memory.
   [[nodiscard]] std::string file() const;

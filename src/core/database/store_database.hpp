@@ -77,7 +77,9 @@ class StoreDatabase final : public StoreRows {
   [[nodiscard]] Result<void> read(const std::function<Result<void>()>& work);
   /// Makes all commits durable.
   [[nodiscard]] Result<void> sync();
-  /// Copies commits from the WAL into the file, without holding up other connections.
+  [[nodiscard]] bool is_synced() const { return sql_->is_synced(); }
+  /// Copies commits from the WAL into the file. SQLite before 3.51.3 can corrupt the file if another connection writes meanwhile
+  /// (https://sqlite.org/wal.html#walresetbug), so use StoreFolder::checkpoint.
   [[nodiscard]] Result<void> checkpoint() { return sql_->script("PRAGMA wal_checkpoint(PASSIVE)"); }
   /// Takes the whole content of `source`, in one synced transaction.
   [[nodiscard]] Result<void> assign(StoreDatabase& source) { return sql_->assign(*source.sql_); }

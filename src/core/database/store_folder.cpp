@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include "base/files/staged_file.hpp"
@@ -38,6 +39,25 @@ void StoreFolder::close(const std::string& name) {
   open_.remove_if([&](const OpenFile& each) { return each.name == name; });
 }
 
+/// The mark stays ahead until the notice is on the disk, so the loss is never forgotten.
+Result<void> StoreFolder::report_lost_commits(OpenFile& file) const {
+  const Result<StoreState> state = file.database.state();
+  if (!state) return fail(state.error());
+  if (state->number >= file.mark.number()) return {};
+  const std::string notice = fmt::format(
+      "the store of {} has lost confirmed writes: on {}, its database ended at commit {} instead of {}, "
+      "probably because its "
+      "write-ahead log was damaged or missing; the later writes are lost unless another coordinator has them",
+      file.name, rfc3339(std::chrono::floor<std::chrono::seconds>(clock_.wall())), state->number,
+      file.mark.number());
+  if (auto noted = state_.write(store_loss_file(file.name), notice); !noted)
+    return fail(Errc::unavailable,
+                notice + "; it is not used until this can be recorded: " + noted.error().message(),
+                Value{{"sent", false}});
+  file.mark.set(state->number);
+  return {};
+}
+
 /// Commits to a file that has been removed or replaced would be lost, so each use looks at its name again.
 Result<StoreDatabase*> StoreFolder::open_file(const std::string& name) {
   if (!is_service_name(name)) return fail(Errc::invalid_params, "store: not a valid name of a service");
@@ -53,10 +73,13 @@ Result<StoreDatabase*> StoreFolder::open_file(const std::string& name) {
     close(name);
     if (auto is_private = exists ? check_file(facts, path) : Result<void>(); !is_private)
       return fail(is_private.error());
+    ConfirmedMark mark(mark_path(name));  // first, because another process may commit in between
     Result<StoreDatabase> opened = StoreDatabase::open(path);
     if (!opened) return fail(opened.error());
-    if (open_.size() == max_open) open_.pop_back();
-    open_.push_front({name, facts.st_ino, *std::move(opened)});
+    OpenFile file{name, facts.st_ino, *std::move(opened), std::move(mark)};
+    if (auto reported = report_lost_commits(file); !reported) return fail(reported.error());
+    if (open_.size() == max_open) open_.pop_back();  // closing it copies its WAL into the file
+    open_.push_front(std::move(file));
   }
   StoreDatabase& database = open_.front().database;
   if (const std::optional<Error>& damage = database.damage()) {
@@ -76,7 +99,6 @@ Result<StoreDatabase*> StoreFolder::open(const std::string& name, IfMissing miss
   return &empty_.emplace(*std::move(empty));
 }
 
-/// Not the lock of StateDir, which a caller may hold. It creates the folder.
 Result<UniqueFd> StoreFolder::lock() const {
   const auto folder = state_.directory("stores");
   if (!folder) return fail(folder.error());
@@ -106,6 +128,11 @@ Result<void> StoreFolder::replace(const std::string& name, StoreDatabase& source
   const Result<UniqueFd> held = lock();
   if (!held) return fail(held.error());
   const Result<StoreDatabase*> old = open(name);
+  // The source may end at an earlier commit.
+  if (old)
+    open_.front().mark.set(0);
+  else
+    ConfirmedMark(mark_path(name)).set(0);
   Result<void> copied = old ? (*old)->assign(source) : fail(old.error());
   if (copied || (copied.error().code() != Errc::not_found && !is_store_damage(copied.error()))) return copied;
   return write_file(name, source);
@@ -121,11 +148,28 @@ Result<void> StoreFolder::rebuild(const std::string& name,
   return replace(name, *draft);
 }
 
+Result<void> StoreFolder::checkpoint(const std::string& name) {
+  const Result<UniqueFd> held = lock();
+  const Result<StoreDatabase*> database = held ? open(name) : fail(held.error());
+  return database ? (*database)->checkpoint() : fail(database.error());
+}
+
+Result<void> StoreFolder::sync_marks() {
+  Result<void> all;
+  for (OpenFile& file : open_)
+    if (auto synced = file.mark.sync(); !synced) all = synced;
+  return all;
+}
+
 StoreStates StoreFolder::take_states() {
   StoreStates states;
   for (const std::string& name : std::exchange(used_, {})) {
     const Result<StoreDatabase*> database = open_file(name);
-    states.emplace(name, database ? (*database)->state() : fail(database.error()));
+    Result<StoreState> state = database ? (*database)->state() : fail(database.error());
+    // A power cut may undo commits that were not synced. Copying another coordinator's store may lower the number.
+    if (state && ((*database)->is_synced() || state->number < open_.front().mark.number()))
+      open_.front().mark.set(state->number);
+    states.emplace(name, std::move(state));
   }
   open_.remove_if([](const OpenFile& each) { return each.database.excludes_others(); });
   return states;

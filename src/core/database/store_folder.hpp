@@ -7,6 +7,7 @@
 #include <list>
 #include <set>
 
+#include "database/confirmed_mark.hpp"
 #include "database/store_database.hpp"
 #include "state/state_dir.hpp"
 
@@ -22,14 +23,20 @@ using StoreStates = std::map<std::string, Result<StoreState>, std::less<>>;
   return "stores/" + name + ".db";
 }
 
+/// Says that a store's database has lost confirmed commits. It stays until an administrator deletes it.
+[[nodiscard]] inline std::string store_loss_file(const std::string& name) {
+  return "stores/" + name + ".lost";
+}
+
 class StoreFolder {
  public:
-  /// Each takes three descriptors, and up to 1 MiB of cache.
+  /// Each takes four descriptors, and up to 1 MiB of cache.
   static constexpr std::size_t max_open = 32;
 
   StoreFolder(const StateDir& state, const Clock& clock) : state_(state), clock_(clock) {}
 
-  /// Once damage has been met, it fails until the file is replaced.
+  /// Once damage has been met, it fails until the file is replaced. A database that is behind its ConfirmedMark opens, and
+  /// gets a `store_loss_file`.
   [[nodiscard]] Result<StoreDatabase*> open(const std::string& name, IfMissing missing = IfMissing::fail);
   /// Atomic and durable, also if the file is missing. A damaged one is kept as NAME.db.damaged.
   [[nodiscard]] Result<void> replace(const std::string& name, StoreDatabase& source);
@@ -37,19 +44,33 @@ class StoreFolder {
   [[nodiscard]] Result<void> rebuild(const std::string& name,
                                      const std::function<Result<void>(StoreDatabase&)>& fill);
 
-  /// Of the stores that were used since the last call; not_found for those without a file.
+  /// Processes that share the folder hold this while they write, because a commit may end with a checkpoint. `replace` and
+  /// `checkpoint` take it themselves. It is not the lock of StateDir, which a caller may hold. It creates the folder.
+  [[nodiscard]] Result<UniqueFd> lock() const;
+  /// On the connection that writes.
+  [[nodiscard]] Result<void> checkpoint(const std::string& name);
+
+  /// Of the stores that were used since the last call; not_found for those without a file. It also sets their marks, so call it
+  /// before a write is confirmed.
   [[nodiscard]] StoreStates take_states();
+  /// Makes the marks durable.
+  [[nodiscard]] Result<void> sync_marks();
 
  private:
   struct OpenFile {
     std::string name;
     ino_t inode;
     StoreDatabase database;
+    ConfirmedMark mark;
   };
 
   [[nodiscard]] Result<StoreDatabase*> open_file(const std::string& name);
   [[nodiscard]] Result<void> write_file(const std::string& name, StoreDatabase& source);
-  [[nodiscard]] Result<UniqueFd> lock() const;
+  [[nodiscard]] Result<void> report_lost_commits(OpenFile& file) const;
+  /// The dot keeps it out of backups, whose databases are whole.
+  [[nodiscard]] std::string mark_path(const std::string& name) const {
+    return state_.path().native() + "/stores/." + name + ".confirmed";
+  }
   [[nodiscard]] std::string path_of(const std::string& name) const {
     return state_.path().native() + '/' + store_database_file(name);
   }

@@ -30,12 +30,7 @@ Result<void> check_room_for_snapshot(const std::filesystem::path& file) {
 Result<std::string> image_for_snapshot(const std::filesystem::path& file) {
   if (auto has_room = check_room_for_snapshot(file); !has_room) return fail(has_room.error());
   Result<StoreDatabase> database = StoreDatabase::open(file);
-  if (!database) return fail(database.error());
-  Result<std::string> image = database->serialize();
-  if (!image) return image;
-  // A copy without the WAL passes every check, so the file alone must not be far behind.
-  if (auto moved = database->checkpoint(); !moved) return fail(moved.error());
-  return image;
+  return database ? database->serialize() : fail(database.error());
 }
 
 Result<void> use_snapshot(const StateDir& state, StoreFolder& folder, const std::string& name,
@@ -72,6 +67,14 @@ Result<void> write_store_snapshot(const StateDir& state, const std::string& name
   if (!image) return fail(image.error());
   Result<StagedFile> staged = StagedFile::write(folder.get(), path, *image);
   return staged ? staged->publish() : fail(staged.error());
+}
+
+std::optional<std::filesystem::file_time_type> store_snapshot_time(const StateDir& state,
+                                                                   const std::string& name) {
+  std::error_code error;
+  const auto time = std::filesystem::last_write_time(snapshot_path(state, name), error);
+  if (error) return std::nullopt;
+  return time;
 }
 
 Result<std::set<std::string>> expected_store_databases(const StateDir& state) {

@@ -8,8 +8,12 @@
 
 namespace p2p {
 
-/// Uses a connection of its own, so commits continue. A database that fails its check never replaces a snapshot.
+/// Only reads, on a connection of its own, so commits continue. A database that fails its check never replaces a snapshot.
 [[nodiscard]] Result<void> write_store_snapshot(const StateDir& state, const std::string& name);
+
+/// None if the store has no snapshot.
+[[nodiscard]] std::optional<std::filesystem::file_time_type> store_snapshot_time(const StateDir& state,
+                                                                                 const std::string& name);
 
 /// The stores that have a database, or should have one. It needs no SQLite.
 [[nodiscard]] Result<std::set<std::string>> expected_store_databases(const StateDir& state);

@@ -71,5 +71,71 @@ TEST_F(StoreSnapshotTest, a_damaged_database_and_a_damaged_snapshot_replace_noth
   EXPECT_EQ(test_state::content(file), "short");
 }
 
+/// Copies the folder as a power cut would leave it, after `count` commits that are only in the WAL.
+struct LostCommitsTest : StoreSnapshotTest {
+  StateDir after_cut = std::move(*StateDir::open(temporary / "cut"));
+  const std::filesystem::path wal = after_cut.path() / "stores/shop.db-wal";
+
+  void cut_power_after(std::uint64_t count, StoreDatabase::Sync sync) {
+    commit('1');
+    StoreFolder folder(state, clock);
+    for (std::uint64_t number = 3; number < 3 + count; ++number) {
+      ASSERT_TRUE(folder.open("shop").value()->apply(
+          {.number = number, .rows = {{"n", "v", std::to_string(number)}}}, sync));
+      std::ignore = folder.take_states();
+    }
+    ASSERT_TRUE(folder.sync_marks());
+    ASSERT_TRUE(after_cut.directory("stores"));
+    for (const std::string name : {"shop.db", "shop.db-wal", ".shop.confirmed"})
+      if (const auto from = state.path() / "stores" / name; std::filesystem::exists(from))
+        std::filesystem::copy_file(from, after_cut.path() / "stores" / name);
+  }
+  /// The notice after the next start; empty if there is none.
+  std::string notice() {
+    StoreFolder folder(after_cut, clock);
+    EXPECT_TRUE(check_or_fall_back(after_cut, folder, "shop"));
+    return std::string(after_cut.read(store_loss_file("shop")).value_or(Secret()).reveal());
+  }
+};
+
+TEST_F(LostCommitsTest, an_intact_log_is_not_reported) {
+  cut_power_after(5, StoreDatabase::Sync::now);
+  EXPECT_EQ(notice(), "");
+}
+
+TEST_F(LostCommitsTest, a_missing_log_is_reported_once) {
+  cut_power_after(5, StoreDatabase::Sync::now);
+  std::filesystem::remove(wal);
+  EXPECT_TRUE(notice().contains("ended at commit 2 instead of 7"));
+  std::filesystem::remove(after_cut.path() / store_loss_file("shop"));
+  EXPECT_EQ(notice(), "");
+}
+
+TEST_F(LostCommitsTest, the_loss_of_only_the_last_commit_is_reported) {
+  cut_power_after(5, StoreDatabase::Sync::now);
+  std::filesystem::resize_file(wal, std::filesystem::file_size(wal) - 1);
+  EXPECT_TRUE(notice().contains("ended at commit 6 instead of 7"));
+}
+
+TEST_F(LostCommitsTest, commits_that_were_not_synced_may_be_lost) {
+  cut_power_after(5, StoreDatabase::Sync::later);
+  std::filesystem::remove(wal);
+  EXPECT_EQ(notice(), "");
+}
+
+TEST_F(LostCommitsTest, a_replacement_by_an_earlier_commit_is_no_loss) {
+  cut_power_after(5, StoreDatabase::Sync::now);
+  ASSERT_TRUE(StoreFolder(after_cut, clock).rebuild("shop", [](StoreDatabase& empty) {
+    return empty.apply({.number = 1});
+  }));
+  EXPECT_EQ(notice(), "");
+}
+
+TEST_F(LostCommitsTest, a_damaged_mark_reports_nothing) {
+  cut_power_after(5, StoreDatabase::Sync::now);
+  ASSERT_TRUE(after_cut.write("stores/.shop.confirmed", "00000000000000000907 00000000000000000007\n"));
+  EXPECT_EQ(notice(), "");
+}
+
 }  // namespace
 }  // namespace p2p

@@ -79,6 +79,14 @@ bool ClusterStores::is_busy(const std::string& name) const {
   return files_.is_committing() || (files_.is_converted(name) && !files_.is_saved(name));
 }
 
+/// The store is about to repeat the numbers of commits that a standby may have. A new run tells the two apart, as after a restart.
+bool ClusterStores::prepare_fallback() {
+  if (control_.is_shared() || !node_.leadership.check_may_write()) return false;
+  run_ = std::make_shared<WriterRun>(node_.state, node_.clock);
+  files_.note_gone_back();
+  return true;
+}
+
 // ---------------------------------------------------------------- rounds
 
 void ClusterStores::run(StoreRequests requests, Ended done) {

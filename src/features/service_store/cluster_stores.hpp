@@ -19,6 +19,7 @@ class ClusterStores final : public StoreBackend {
   [[nodiscard]] bool is_busy(const std::string& name) const override;
   void run(StoreRequests requests, Ended done) override;
   [[nodiscard]] bool is_preparing() const override { return is_preparing_; }
+  [[nodiscard]] bool prepare_fallback() override;
   void list(Listed done) override { list_after("", std::move(done)); }
   [[nodiscard]] StoreList summaries() const override;
   void tick() override;
@@ -59,7 +60,7 @@ class ClusterStores final : public StoreBackend {
   StoreDatabases& databases_;
   StorePauses& pauses_;
   EtcdEntries& etcd_;
-  const std::shared_ptr<WriterRun> run_;  // belongs to the thread of the databases
+  std::shared_ptr<WriterRun> run_;  // belongs to the thread of the databases
   std::map<std::string, Failure> unconverted_, unwritable_;
   std::set<std::string> catching_up_;
   std::map<std::string, Error> not_caught_up_;  // until the next round or tick

@@ -43,12 +43,18 @@ Result<void> convert_local_store(StoreFolder& folder, const StateDir& state, con
   });
 }
 
+Result<StoreRound> commit_local_round(StoreFolder& folder, const StoreRequests& requests, StoreSize others) {
+  const bool writes = std::ranges::any_of(requests, &StoreRequest::is_write);
+  const Result<UniqueFd> held = writes ? folder.lock() : UniqueFd();
+  if (!held) return fail(Error(held.error()).with("sent", false));
+  const Result<StoreDatabase*> database = folder.open(requests.front().store);
+  return database ? commit_store_round(**database, requests, {.others = others}) : fail(database.error());
+}
+
 Result<StoreRound> run_on_local_database(StoreFolder& folder, const StateDir& state,
                                          const StoreRequests& requests, StoreSize others) {
   const StoreRequest& first = requests.front();
-  const Result<StoreDatabase*> database = folder.open(first.store);
-  Result<StoreRound> round =
-      database ? commit_store_round(**database, requests, {.others = others}) : fail(database.error());
+  Result<StoreRound> round = commit_local_round(folder, requests, others);
   if (!round) round = fail(converted_store_error(first.store, round.error()));
   if (round || !first.empties_store() || !is_store_damage(round.error())) return round;
   if (auto repaired = write_store_database(folder, state, first.store, emptied_store(), first.new_version);

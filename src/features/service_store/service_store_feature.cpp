@@ -6,6 +6,7 @@
 #include "service_store/local_stores.hpp"
 #include "service_store/store_follower.hpp"
 #include "service_store/store_link.hpp"
+#include "service_store/store_marks.hpp"
 #include "service_store/store_snapshots.hpp"
 
 namespace p2p {
@@ -18,7 +19,8 @@ class ServiceStoreFeature final : public Feature {
       : node_(node),
         files_(node),
         databases_(node.loop, node.state, std::move(database_work)),
-        snapshots_(node, databases_),
+        snapshots_(node, databases_, [this] { return backend_->prepare_fallback(); }),
+        marks_(node, databases_),
         etcd_(node, files_, pauses_, databases_,
               [this](const std::string& id) { return follower_.is_current(id); }),
         follower_(node, files_, pauses_, databases_,
@@ -49,12 +51,14 @@ class ServiceStoreFeature final : public Feature {
     writer_.tick();
     link_.tick();
     snapshots_.tick();
+    marks_.tick();
   }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     std::vector<FeatureProblem> all = writer_.problems();
     std::ranges::move(etcd_.problems(), std::back_inserter(all));
     std::ranges::move(follower_.problems(), std::back_inserter(all));
     std::ranges::move(snapshots_.problems(), std::back_inserter(all));
+    std::ranges::move(marks_.problems(), std::back_inserter(all));
     return all;
   }
   void add_metrics(MetricsText& text) const override {
@@ -104,6 +108,7 @@ class ServiceStoreFeature final : public Feature {
   StorePauses pauses_;
   StoreDatabases databases_;
   StoreSnapshots snapshots_;
+  StoreMarks marks_;
   EtcdEntries etcd_;
   StoreFollower follower_;
   const std::unique_ptr<StoreBackend> backend_;

@@ -31,6 +31,9 @@ class StoreBackend {
   /// Whether the current round only makes its store ready, and will apply no request.
   [[nodiscard]] virtual bool is_preparing() const { return false; }
 
+  /// Call it before a store falls back to its snapshot. False if the store is repaired from another node instead.
+  [[nodiscard]] virtual bool prepare_fallback() { return true; }
+
   virtual void list(Listed done) = 0;
   /// As last seen by this node.
   [[nodiscard]] virtual StoreList summaries() const = 0;

@@ -67,6 +67,12 @@ Result<StoreRound> StoreFiles::update(const StateDir& state, std::span<const Sto
   return round;
 }
 
+void StoreFiles::note_gone_back() {
+  has_gone_back_ = true;
+  are_databases_merged_ = false;
+  awaits_standby_until_ = node_.clock.now() + time_for_standby;
+}
+
 Result<void> StoreFiles::load(const StoreStates& databases) {
   Result<Replicas> all = read_all(node_.state);
   if (!all) return fail(all.error());
@@ -78,10 +84,10 @@ Result<void> StoreFiles::load(const StoreStates& databases) {
   for (const auto& [name, replica] : replicas_) share(name);
   const std::uint64_t generation = read_generation(node_.state).value_or(0);
   const bool has_fallen_back = std::ranges::any_of(databases, [this](const auto& each) {
-    return node_.state.read(store_fallback_file(each.first)).has_value();
+    return node_.state.read(store_fallback_file(each.first)) || node_.state.read(store_loss_file(each.first));
   });
-  has_gone_back_ = generation > 0 || has_fallen_back;
-  if (has_fallen_back) awaits_standby_until_ = node_.clock.now() + time_for_standby;
+  has_gone_back_ = generation > 0;
+  if (has_fallen_back) note_gone_back();
   if (generation > microseconds_of(node_.clock.wall() - recent_restore) && !control_.is_shared()) {
     awaits_standby_until_ = node_.clock.now() + time_for_standby;
     // Texts from etcd have no lineage either, but the standby may have been off when they were written.

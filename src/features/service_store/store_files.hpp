@@ -46,6 +46,8 @@ class StoreFiles {
   [[nodiscard]] bool awaits_standby() const {
     return node_.clock.now() < awaits_standby_until_ && has_standby();
   }
+  /// A database has lost commits, which a standby may still have.
+  void note_gone_back();
   /// For StoreFollower on the writer: a merge is under way; the standby's databases have nothing newer.
   void await_standby_longer();
   void note_databases_merged() { are_databases_merged_ = true; }

@@ -1,5 +1,5 @@
 // StoreSnapshots: renews the snapshots (database/store_snapshot.hpp) of the stores that have changed, one at a time, on the pool.
-// It also reports the stores that have fallen back to theirs.
+// It also lets a store that turns out to be damaged or missing fall back to its snapshot, and reports that.
 //
 // Threads: the main loop.
 #pragma once
@@ -11,7 +11,9 @@ namespace p2p {
 
 class StoreSnapshots {
  public:
-  StoreSnapshots(ClusterContext& node, StoreDatabases& databases) : node_(node), databases_(databases) {}
+  /// `prepare_fallback`: as in StoreBackend.
+  StoreSnapshots(ClusterContext& node, StoreDatabases& databases, std::function<bool()> prepare_fallback)
+      : node_(node), databases_(databases), prepare_fallback_(std::move(prepare_fallback)) {}
 
   void tick();
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
@@ -25,10 +27,15 @@ class StoreSnapshots {
   };
 
   void write(const std::string& name, const StoreState& state);
+  void finish_write(const std::string& name, const StoreState& state, const Result<void>& written);
+  void fall_back_where_needed();
 
   ClusterContext& node_;
   StoreDatabases& databases_;
+  const std::function<bool()> prepare_fallback_;
   std::map<std::string, Last> last_;
+  /// Each store that has had a database, with the time of the snapshot that was tried for its present damage.
+  std::map<std::string, std::optional<std::filesystem::file_time_type>> tried_snapshots_;
   bool is_writing_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -73,6 +73,7 @@ enum class ProblemCode : std::uint8_t {
   stores_full,
   store_etcd_full,
   store_from_snapshot,
+  store_lost_writes,
   // Variables
   variable_change_waiting,
   variables_not_saved,

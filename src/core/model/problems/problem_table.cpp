@@ -265,6 +265,10 @@ constexpr ProblemType all[]{
      .names = &ProblemScope::service, .subject = "the store of {0} was restored from its snapshot", .text = "{1}",
      .meaning = "A store's database was damaged or missing, so the node uses its last snapshot. Later writes may be lost.",
      .remedy = "Check the service's data, and restore a newer backup if you have one."},
+    {.code = store_lost_writes, .name = "store_lost_writes", .kind = "store", .is_of_cluster = true,
+     .names = &ProblemScope::service, .subject = "the store of {0} has lost confirmed writes", .text = "{1}",
+     .meaning = "A store's database ends before its last confirmed write, as after damage to its write-ahead log.",
+     .remedy = "Check the disk and the service's data. The service may see old values, and hand out a number twice."},
     // Variables
     {.code = variable_change_waiting, .name = "variable_change_waiting", .kind = "variable", .is_of_cluster = true,
      .subject = "a change of variables waits", .text = "{0}",
