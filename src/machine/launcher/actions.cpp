@@ -193,16 +193,19 @@ Outcome<Answer> purge_service(const Request& request) {
   return Answer{};
 }
 
+Outcome<Answer> look_for_data(const Request& request) {
+  const Outcome<bool> found = has_files(names_of(request).state_folder);
+  if (!found) return std::unexpected(found.error());
+  return Answer{.has_data = *found};
+}
+
 }  // namespace
 
 Outcome<Answer> perform(const Request& request) {
   if (request.verb == Verb::show) return show_unit(request);
   if (request.verb == Verb::stop) return stop_unit(request);
   if (request.verb == Verb::end) return end_unit(request);
-  if (request.verb == Verb::data)
-    return has_files(names_of(request).state_folder).transform([](bool found) {
-      return Answer{.has_data = found};
-    });
+  if (request.verb == Verb::data) return look_for_data(request);
   for (const char* root : {state_root, cache_root})
     if (::mkdir(root, 0700) != 0 && errno != EEXIST) return errno_failure(root);
   // Keeps the number of accounts exact, and a service from starting while it is purged.
