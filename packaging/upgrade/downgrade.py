@@ -193,6 +193,8 @@ class Downgrade:
             "does not roll back the versions on trial of these services":
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if row.get("rollout", {}).get("on_trial")],
+            "does not notice a forgotten --file in an update of these services":
+                [row["service"] for row in self._rows("deployments.json", "deployments") if row.get("files")],
         }
 
     def _uses_of_teams(self) -> dict[str, list[str]]:

@@ -36,23 +36,55 @@ class Packages(unittest.TestCase):
             (folder / name).write_bytes(os.fsencode(name))
         return folder
 
-    def command(self, folder):
-        return subprocess.run([PROGRAM, "deploy", folder, "--dry-run", "-o", "json"], env=self.environ, capture_output=True,
-                              text=True, errors="replace", timeout=120)
+    def command(self, folder, **options):
+        words = [f"--{name}={value}" for name, value in options.items()]
+        return subprocess.run([PROGRAM, "deploy", folder, *words, "--dry-run", "-o", "json"], env=self.environ,
+                              capture_output=True, text=True, errors="replace", timeout=120)
 
-    def assert_same(self, folder):
-        done, ours = self.command(folder), self.cluster.deploy(folder, dry_run=True)
+    def assert_same(self, folder, **options):
+        done, ours = self.command(folder, **options), self.cluster.deploy(folder, dry_run=True, **options)
         self.assertEqual(done.returncode, 0, done)
         theirs = json.loads(done.stdout)
         self.assertEqual([os.fsencode(path).decode(errors="replace") for path in ours.left_out], theirs["left_out"])
         self.assertEqual(ours.version, theirs["rollout"]["package"])
         return ours
 
-    def assert_both_refuse(self, folder, why):
-        done = self.command(folder)
+    def assert_both_refuse(self, folder, why, **options):
+        done = self.command(folder, **options)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(why, done.stdout + done.stderr)
-        self.assertRaisesRegex((p2p.InvalidParams, p2p.TooLarge), why, self.cluster.deploy, folder)
+        self.assertRaisesRegex((p2p.InvalidParams, p2p.TooLarge), why, self.cluster.deploy, folder, **options)
+
+    def test_another_file_takes_the_place_of_service_toml(self):
+        folder = self.folder("z", "conf/worker.toml")
+        (folder / "conf/worker.toml").write_text("interchangeable = true\n")
+        (folder / "link.toml").symlink_to("conf/worker.toml")
+        added = self.assert_same(folder, name="worker", file="conf/worker.toml")
+        self.assertEqual(added.service, "worker")
+        (folder / "service.toml").write_text("")
+        self.assertEqual(self.assert_same(folder, file="link.toml").version, added.version)
+        self.assertEqual(self.assert_same(folder, file="service.toml").version, self.assert_same(folder).version)
+        (folder / "service.toml").write_text("interchangeable = true\n")
+        self.assertEqual(self.assert_same(folder).version, added.version)
+        (folder / ".deployignore").write_text("*.toml\n")
+        (folder / "conf/worker.toml").chmod(0o600)
+        self.assert_same(folder, file="conf/worker.toml")
+        for file in ("", "../shop/link.toml", "/etc/hostname", "a b", "-a", "conf/"):
+            self.assert_both_refuse(folder, "a path inside the service's folder", file=file)
+        self.assert_both_refuse(folder, "cannot be read", file="none.toml")
+        self.assert_both_refuse(folder, "is not a file", file="conf")
+
+    def test_a_name_must_be_valid_and_agree_with_the_code(self):
+        self.assert_both_refuse(self.folder(), "invalid service name", name="api.example.com")
+        for main_file, line in [("main.py", '\tSERVICE_NAME: str = "shop"  # a = b'), ("main.ts", "  static SERVICE_NAME='shop';"),
+                                ("main.cpp", '  static constexpr auto SERVICE_NAME = "shop";')]:
+            folder = self.folder()
+            (folder / main_file).write_text(f"\n{line}\n")
+            self.assert_both_refuse(folder, "would take the calls of shop", name="staging")
+            self.assert_same(folder.rename(folder.with_name("v2")), name="shop")
+        folder = self.folder()
+        (folder / "main.py").write_text('  # SERVICE_NAME = "a"\n  OTEL_SERVICE_NAME = "a"\n  SERVICE_NAMES = "a"\n')
+        self.assert_same(folder, name="staging")
 
     def test_long_names_links_and_large_files(self):
         long = ["n" * 99 + "/a", "d" * 100 + "/a", "f" * 100, "f" * 101, "/".join(["e" * 255] * 2), "a/" * 63 + "a"]

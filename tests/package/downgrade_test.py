@@ -77,6 +77,10 @@ class Downgrades(unittest.TestCase):
         files = {"deployments.json": '{"deployments": [{"service": "shop", "rollout": {"on_trial": true}}]}'}
         self.assertRegex(self.machine("1.4.0", files).losses()[0], "on trial.*shop")
 
+    def test_a_service_with_another_settings_file_is_named(self):
+        files = {"deployments.json": '{"deployments": [{"service": "mailer", "files": {"7f3a": "worker.toml"}}]}'}
+        self.assertRegex(self.machine("1.4.0", files).losses()[0], "--file.*mailer")
+
     def test_a_schedule_or_pattern_that_release_1_3_cannot_read_is_named(self):
         def losses(version="1.3.0", **members):
             table = {"runbooks": [{"definition": {"name": "nightly", "job": {}} | members}]}

@@ -35,11 +35,22 @@ def _package_members(folder: ServiceFolder, package: Package) -> Document:
                         settings=["large_package"] if is_large else None)
 
 
+def _may_be_program(folder: ServiceFolder) -> bool:
+    try:
+        return "program" in tomllib.loads(folder.settings.removeprefix("\ufeff"))
+    except (tomllib.TOMLDecodeError, RecursionError):  # the nodes report it
+        return True
+
+
+def _check_declared_name(folder: ServiceFolder) -> None:
+    if folder.declared_names and folder.name not in folder.declared_names:
+        name, file = next(iter(folder.declared_names.items()))
+        raise InvalidParams(f"name: {file} sets SERVICE_NAME to {name}, so it would take the calls of {name}",
+                            "remove that line, and the service has the name under which it is deployed")
+
+
 def _warn_of_missing_code(folder: ServiceFolder) -> None:
     """Among many caches, these would go unnoticed in `left_out`."""
-    with contextlib.suppress(tomllib.TOMLDecodeError, RecursionError):  # the nodes report it
-        if "program" not in tomllib.loads(folder.settings.removeprefix("\ufeff")):
-            return
     packed = {entry.path for entry in folder.entries}
     for path in folder.left_out:
         if "requirements.txt" not in packed and path.endswith("/") and is_virtual_environment(folder.file(path)):
@@ -94,13 +105,15 @@ async def _start(session: Session, body: Document) -> Deployment:
                 raise
 
 
-async def deploy(session: Session, /, folder: str | os.PathLike[str], *, canary: bool = False, same_nodes: bool = False,
+async def deploy(session: Session, /, folder: str | os.PathLike[str], *, name: str | None = None, file: str | None = None,
+                 canary: bool = False, same_nodes: bool = False,
                  copies: int | str | None = None, replace_after: float | None = None, replace_unhealthy: float | None = None,
                  failover: float | None = None, batch: int | str | None = None, max_failures: int | str | None = None,
                  healthy_for: float | None = None, rollback: bool = True, replace: bool = False, dry_run: bool = False,
                  detach: bool = False, require_all: bool = False, timeout: float | None = None,
                  on_progress: OnProgress | None = None, **selectors: Selector) -> Deployment:
     """Installs the service in `folder` on the selected nodes, and removes it from all others unless it is a `canary`.
+    `name` replaces the folder's name, and `file`, a file of the folder, its service.toml.
     Waits for the rollout, and raises PartialFailure if a node has failed. An interrupt leaves the rollout running."""
     if not dry_run:
         session.check_unprotected("deploy")
@@ -110,9 +123,12 @@ async def deploy(session: Session, /, folder: str | os.PathLike[str], *, canary:
                         replace_after_ms=milliseconds(replace_after), failover_ms=milliseconds(failover),
                         replace_unhealthy_ms=_zero_or_milliseconds(replace_unhealthy), batch=amount("batch", batch),
                         max_failures=max_failures, healthy_for_ms=_zero_or_milliseconds(healthy_for), rollback=rollback,
-                        replace=replace)
-    source = await blocking(lambda: ServiceFolder(os.fspath(folder)), may_abandon=True)
-    _warn_of_missing_code(source)
+                        replace=replace, file=file)
+    source = await blocking(lambda: ServiceFolder(os.fspath(folder), name, file), may_abandon=True)
+    if _may_be_program(source):
+        _warn_of_missing_code(source)
+    else:
+        _check_declared_name(source)
     await check_selection(session, selection)
     with spool_file() as spool:
         package = await pack(source, spool)

@@ -70,7 +70,7 @@ def _file(entry: Entry, path: str) -> Iterator[bytes]:
 def _pieces(folder: ServiceFolder) -> Generator[bytearray, None, None]:
     piece = bytearray()
     for entry in folder.entries:
-        for part in _file(entry, folder.file(entry.path)) if entry.kind == stat.S_IFREG else [_header(entry)]:
+        for part in _file(entry, folder.source(entry)) if entry.kind == stat.S_IFREG else [_header(entry)]:
             piece += part
             if len(piece) >= _PIECE_BYTES:
                 yield piece

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <memory>
+#include <ranges>
 #include <system_error>
 #include <vector>
 
@@ -14,6 +15,7 @@
 
 #include "archive/ignore_rules.hpp"
 #include "archive/libarchive.hpp"
+#include "archive/settings_file.hpp"
 #include "base/files/file_io.hpp"
 #include "base/files/unique_fd.hpp"
 #include "base/memory/returned_memory.hpp"
@@ -23,6 +25,8 @@ namespace p2p {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr std::string_view packed_settings = "service.toml";
 
 std::string reason(int error) { return std::generic_category().message(error); }
 
@@ -217,15 +221,36 @@ class ArchiveWriter {
   std::unique_ptr<archive, int (*)(archive*)> archive_;
 };
 
-}  // namespace
+/// Makes `file` the entry service.toml among the sorted `items`. Returns the path to read it from.
+Result<fs::path> replace_settings(const fs::path& folder, const std::string& file,
+                                  std::vector<PackageEntry>& items) {
+  std::error_code error;
+  fs::path source = fs::canonical(folder / file, error);
+  struct stat facts{};
+  if (error || ::stat(source.c_str(), &facts) != 0)
+    return refused(folder / file, "cannot be read: " + (error ? error.message() : reason(errno)) +
+                                      "; name the file relative to the service's folder");
+  if (!S_ISREG(facts.st_mode)) return refused(folder / file, "is not a file");
+  auto entry = std::ranges::lower_bound(items, packed_settings, {}, &PackageEntry::path);
+  if (entry == items.end() || entry->path != packed_settings)
+    entry = items.emplace(entry);
+  else if (entry->type == S_IFDIR)
+    return refused(folder / packed_settings, "is a folder; remove it, or list it in .deployignore");
+  *entry = {std::string(packed_settings), S_IFREG, package_mode(facts.st_mode),
+            static_cast<std::size_t>(facts.st_size)};
+  return source;
+}
 
-Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
-                            std::vector<PackageEntry>* entries) {
+Result<Package> pack_entries(const fs::path& folder, const std::string& settings_file,
+                             const PackageSink& sink, std::vector<PackageEntry>* entries) {
   std::error_code error;
   if (!fs::is_directory(folder, error)) return refused(folder, "is not a folder");
   Package package;
   Result<std::vector<PackageEntry>> items = Collector(folder, package.left_out).collect();
   if (!items) return fail(items.error());
+  Result<fs::path> settings = folder / packed_settings;
+  if (settings_file != packed_settings) settings = replace_settings(folder, settings_file, *items);
+  if (!settings) return fail(settings.error());
   if (items->empty()) return refused(folder, "is empty: there is nothing to deploy");
   // The folder itself is listed only if it is private, so that other folders keep the hash that they have always had.
   if (struct stat facts{}; ::stat(folder.c_str(), &facts) == 0 && (facts.st_mode & S_IROTH) == 0)
@@ -242,9 +267,12 @@ Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
   };
   ArchiveWriter writer(output, entries != nullptr);
   for (PackageEntry& item : *items) {
-    if (auto added = writer.add(item, folder / item.path); !added) return fail(added.error());
+    const bool is_settings = item.path == packed_settings;
+    if (auto added = writer.add(item, is_settings ? *settings : folder / item.path); !added)
+      return fail(added.error());
     if (item.type != S_IFDIR) ++package.file_count;
-    if ((item.mode & S_IROTH) == 0) package.private_paths.push_back(item.path);
+    const std::string& source = is_settings ? settings_file : item.path;
+    if ((item.mode & S_IROTH) == 0) package.private_paths.push_back(source);
   }
   if (auto finished = writer.finish(); !finished) return fail(finished.error());
   package.hash = hex(as_text(sum.finish()));
@@ -254,6 +282,31 @@ Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
   items->front().path.clear();
   *entries = *std::move(items);
   return package;
+}
+
+}  // namespace
+
+Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
+                            std::vector<PackageEntry>* entries) {
+  return pack_entries(folder, std::string(packed_settings), sink, entries);
+}
+
+Result<Package> pack_with_settings(const fs::path& folder, const std::string& file, const PackageSink& sink) {
+  if (file.empty()) return pack_folder(folder, sink);
+  if (!is_settings_file(file))
+    return fail(Errc::invalid_params, std::string("file (--file): expected ") + settings_file_rule);
+  return pack_entries(folder, file, sink, nullptr);
+}
+
+bool is_settings_file(std::string_view path) {
+  constexpr std::size_t max_bytes = 200;
+  constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./";
+  if (path.empty() || path.size() > max_bytes || path.starts_with('-') ||
+      path.find_first_not_of(allowed) != path.npos)
+    return false;
+  return std::ranges::none_of(std::views::split(path, '/'), [](const auto& part) {
+    return part.empty() || std::string_view(part) == "..";
+  });
 }
 
 bool is_virtual_environment(const fs::path& folder) {

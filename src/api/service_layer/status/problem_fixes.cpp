@@ -19,6 +19,7 @@ using FixedNodes = std::set<std::string>;
 struct DeploymentOutline {
   bool exists = false, is_rolling = false, has_stopped = false, can_roll_back = false, has_copies = false;
   bool is_rollback = false;  // its latest rollout is that of `deploy rollback`
+  std::string file{};        // that of `deploy --file`
   FixedNodes nodes{}, canaries{};
 
   static DeploymentOutline read(const Value& given) {
@@ -33,6 +34,7 @@ struct DeploymentOutline {
             .can_roll_back = given["can_roll_back"] == Value(true),
             .has_copies = given["has_copies"] == Value(true),
             .is_rollback = given["is_rollback"] == Value(true),
+            .file = given["file"].is_string() ? given["file"].as_string() : "",
             .nodes = ids("nodes"),
             .canaries = ids("canaries")};
   }
@@ -53,11 +55,14 @@ void append_fixes(ProblemFixes& all, const ProblemFixes& more) {
     if (std::ranges::count(all, fix.command, &ProblemFix::command) == 0) all.push_back(fix);
 }
 
-/// A deployment is refused while a rollout is running.
+/// A deployment is refused while a rollout is running. Without --name, the folder might replace another service.
 ProblemFix deploy_fix(const std::string& service, const DeploymentOutline& deployment,
                       const std::string& options, std::string when) {
   if (deployment.is_rolling) return {"p2p_admin deploy watch " + service, "to wait for its rollout"};
-  return {"p2p_admin deploy FOLDER " + options, std::move(when)};
+  std::string command = "p2p_admin deploy FOLDER ";
+  if (deployment.exists) command += "--name " + service + ' ';
+  if (!deployment.file.empty()) command += "--file " + deployment.file + ' ';
+  return {command + options, std::move(when)};
 }
 
 /// While a rollback is unfinished, the plain command would undo it.

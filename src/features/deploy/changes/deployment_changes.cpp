@@ -275,6 +275,9 @@ Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& pla
     return fail(checked.error());
   if (auto checked = check_program(node_, table, planned, nodes); !checked) return fail(checked.error());
   std::vector<std::string> warnings = warn_of_copies(planned, nodes);
+  if (auto other = other_file_warning(table.find(planned.service), planned);
+      other && !planned.rollout.is_rollback)
+    warnings.push_back(*std::move(other));
   add_format_warnings(node_, table, planned, warnings);
   if (auto permitted = permit_failover(node_, table, planned, is_dry_run); !permitted)
     return fail(permitted.error());

@@ -16,6 +16,7 @@
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "fleet/broadcast.hpp"
+#include "hosting/settings/service_toml.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {
@@ -123,6 +124,23 @@ Result<void> check_settings(const DeploymentRequest& request, const NodesInPlan&
   return check_settings_known(request.settings, rows);
 }
 
+/// A forgotten --file would turn a worker into another copy of the web server that shares its folder.
+Result<void> check_file_is_named(const Deployment* current, const DeploymentRequest& request) {
+  if (current == nullptr || current->file().empty() || !request.file.empty() || request.is_whole ||
+      current->files.contains(request.package))
+    return {};
+  return fail(Error(Errc::conflict, fmt::format("{} was deployed with --file {}; nothing was changed",
+                                                request.service, current->file()))
+                  .with("hint", "repeat that option, or change the service with --file service.toml"));
+}
+
+void remember_file(const DeploymentRequest& request, Deployment& next) {
+  if (!request.file.empty() && request.file != service_toml_name)
+    next.files[request.package] = request.file;
+  else if (!request.file.empty() || request.is_whole)
+    next.files.erase(request.package);
+}
+
 Result<void> check_canary(const Deployment& current, const NodesInPlan& chosen) {
   if (current.rollout.status == RolloutStatus::failed && !current.rollout.is_canary)
     return fail(
@@ -216,6 +234,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                     .with("hint", fmt::format("follow it with p2p_admin deploy watch {0}, or undo it with "
                                               "p2p_admin deploy rollback {0}",
                                               request.service)));
+  if (auto checked = check_file_is_named(current, request); !checked) return fail(checked.error());
   Result<std::optional<Copies>> copies = copies_for(current, request, keeps_selection, *chosen, fleet);
   if (!copies) return fail(copies.error());
   Deployment next{.service = request.service,
@@ -271,6 +290,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     return fail(checked.error());
   next = begin_rollout(current, std::move(next));
   if (!keeps_selection) next.note_choice(matching, is_claimable(request.select));
+  remember_file(request, next);
   forget_unused_programs(next);
   return next;
 }
@@ -326,6 +346,16 @@ std::vector<std::string> placement_warnings(const Deployment* current, const Dep
                       "it has its own account; to prevent that, deploy it with --role worker",
                       next.service, node.id));
   return warnings;
+}
+
+std::optional<std::string> other_file_warning(const Deployment* current, const Deployment& next) {
+  const auto file = next.files.find(next.rollout.package);
+  if (current == nullptr || current->package.empty() || file == next.files.end() ||
+      file->second == current->file())
+    return std::nullopt;
+  return fmt::format("{}: {} replaces the settings from {}; to deploy it as another service, use --name",
+                     next.service, file->second,
+                     current->file().empty() ? std::string(service_toml_name) : current->file());
 }
 
 Error no_deployment(const std::string& service) {

@@ -40,4 +40,8 @@ struct Author {
 
 [[nodiscard]] Error no_deployment(const std::string& service);
 
+/// When --file differs from that of the current version, as it does if --name was forgotten. `current` may be null.
+[[nodiscard]] std::optional<std::string> other_file_warning(const Deployment* current,
+                                                            const Deployment& next);
+
 }  // namespace p2p

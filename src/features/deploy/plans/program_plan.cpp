@@ -14,6 +14,7 @@ void forget_unused_programs(Deployment& next) {
   for (const Deployment::Release& release : next.history) needed.push_back(release.package);
   if (next.before)
     for (const Deployment::Release& release : next.before->history) needed.push_back(release.package);
+  std::erase_if(next.files, [&](const auto& each) { return std::ranges::count(needed, each.first) == 0; });
   std::erase_if(next.programs, [&](const auto& each) { return std::ranges::count(needed, each.first) == 0; });
   std::erase_if(next.stop_first_packages,
                 [&](const std::string& each) { return std::ranges::count(needed, each) == 0; });

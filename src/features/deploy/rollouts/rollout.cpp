@@ -336,6 +336,7 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
   if (current != nullptr) {
     next.epochs = current->epochs;
     next.claimed_nodes = current->claimed_nodes;
+    next.files = current->files;
     next.unknown = current->unknown;
     keep_data_record(*current, next);
     next.programs.insert(current->programs.begin(), current->programs.end());

@@ -42,6 +42,7 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
                            {"is_rollback", deployment.rollout.is_rollback},
                            {"can_roll_back", can_roll_back(deployment)},
                            {"has_copies", deployment.copies.has_value()},
+                           {"file", deployment.file()},
                            {"nodes", std::move(placed)},
                            {"canaries", std::move(canaries)}});
   }

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "archive/package.hpp"
+#include "archive/settings_file.hpp"
 #include "deploy/table/deployment.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "hosting/settings/service_toml.hpp"
@@ -14,7 +14,7 @@ namespace p2p {
 using namespace std::chrono_literals;
 
 constexpr std::array deployment_request_fields{
-    field<&DeploymentRequest::service>("service", "Name of the service's folder")
+    field<&DeploymentRequest::service>("service", "The name under which the service is installed")
         .required()
         .matching(&is_service_name, "a service name that matches [a-z][a-z0-9_-]{0,63}"),
     field<&DeploymentRequest::package>("package")
@@ -47,6 +47,12 @@ constexpr std::array deployment_request_fields{
         "The text of the package's `service.toml`, from which the node derives `settings` and `program`")
         .length(0, service_toml_limit)
         .secret(),
+    field<&DeploymentRequest::file>(
+        "file",
+        "The file of the service's folder that is packed in place of "
+        "`service.toml`. Once a service has one, each new package must name its own")
+        .matching(&is_settings_file, settings_file_rule)
+        .omit_empty(),
     field<&DeploymentRequest::copies>("copies",
                                       "Keep this many copies (1 to 1000) on the selected nodes, or "
                                       "`\"all\"`. Default: as in the current deployment")

@@ -36,6 +36,7 @@ struct DeploymentRequest {
   std::optional<std::chrono::milliseconds> replace_after{}, replace_unhealthy{}, failover{};
   std::optional<ProgramFacts> program{};
   std::string service_toml{};
+  std::string file{};  ///< the file that was packed as service.toml
   bool is_whole = false;
   std::vector<std::string> where{};  ///< the conditions from which `select.among` was made
 

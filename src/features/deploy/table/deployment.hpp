@@ -158,6 +158,7 @@ struct Deployment {
   std::map<std::string, std::uint64_t, std::less<>> epochs{};  ///< by node id; only with a number of copies
   Moves moves{};
   std::map<std::string, ProgramFacts, std::less<>> programs{};  ///< by package
+  std::map<std::string, std::string, std::less<>> files{};      ///< by package, if it was packed with --file
   std::vector<std::string> stored_previous{};                   ///< only until `validate`
   std::optional<std::chrono::milliseconds> earlier_failover{};  ///< see FailoverWatch
   /// Sorted ids that are stored as names or canaries, but were chosen by what the machines said about themselves.
@@ -192,6 +193,8 @@ struct Deployment {
   /// Updates `claimed_nodes` after a request has selected these nodes.
   void note_choice(const std::vector<std::string>& ids, bool is_claimed);
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
+  /// The file that was packed as the service.toml of `package`; empty if it is that file itself.
+  [[nodiscard]] std::string file() const { return files.contains(package) ? files.at(package) : ""; }
   /// Whether a folder that was put on this node by hand may be replaced.
   [[nodiscard]] bool may_replace(std::string_view node) const;
   /// The other packages of `history`, the last one first.

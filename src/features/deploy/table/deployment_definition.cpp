@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "hosting/settings/service_toml.hpp"
 #include "model/definition_digest.hpp"
 
 namespace p2p {
@@ -36,9 +37,10 @@ Value asked_selector(const Deployment& deployment) {
   return sorted_selector(is_by_labels ? deployment.by_labels : deployment.candidates());
 }
 
-Value definition_from(const std::string& package, Value select, bool replace,
+Value definition_from(const std::string& package, const std::string& file, Value select, bool replace,
                       const std::optional<Copies>& copies) {
   Value definition{{"package", package}};
+  if (!file.empty() && file != service_toml_name) definition.set("file", file);
   if (select.size() > 0) definition.set("select", std::move(select));
   if (copies) definition.set("copies", MemberCodec<WantedCopies>::write({copies->count}));
   if (replace) definition.set("replace", true);
@@ -62,14 +64,14 @@ Value deployment_definition(const DeploymentRequest& request) {
                         lease_length(request.failover.value_or(default_failover))),
                     .replace_unhealthy = request.replace_unhealthy.value_or(std::chrono::milliseconds(0)),
                     .failover = request.failover};
-  return definition_from(request.package, sorted_selector(request.select, request.where), request.replace,
-                         copies);
+  return definition_from(request.package, request.file, sorted_selector(request.select, request.where),
+                         request.replace, copies);
 }
 
 Value deployment_definition(const Deployment& deployment) {
   if (deployment.package.empty()) return {};
-  return definition_from(deployment.package, asked_selector(deployment), deployment.replace,
-                         deployment.copies);
+  return definition_from(deployment.package, deployment.file(), asked_selector(deployment),
+                         deployment.replace, deployment.copies);
 }
 
 std::string deployment_digest(const Deployment* deployment) {

@@ -15,7 +15,8 @@
 #include <unistd.h>
 
 #include "archive/ignore_rules.hpp"
-#include "archive/package.hpp"
+#include "archive/settings_file.hpp"
+#include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
 #include "framework/declared_methods.hpp"
 #include "framework/event_handlers.hpp"
@@ -275,7 +276,7 @@ class Linter {
     }
     const std::string close = suggest_service_name(name_);
     add_error("'" + name_ + "' is not a valid name for a service: it must match [a-z][a-z0-9_-]{0,63}" +
-              (close.empty() ? "" : "; rename the folder, to " + close + " for example"));
+              (close.empty() ? "" : "; rename the folder, to " + close + " for example, or use --name"));
     return false;
   }
 
@@ -537,8 +538,56 @@ class Linter {
   std::vector<LintSource> sources_;
 };
 
+Result<void> unpack_as_deployed(const LintRequest& request, const fs::path& target) {
+  Result<UniqueFd> archive = create_unnamed_file(request.temporary);
+  if (!archive) return fail(archive.error());
+  const auto packed =
+      pack_with_settings(request.folder, request.file, [&](std::string_view piece, std::size_t) {
+        return write_all(archive->get(), piece, request.temporary);
+      });
+  if (!packed) return fail(packed.error());
+  if (::mkdir(target.c_str(), 0700) != 0)
+    return fail(Errc::internal, "cannot create a temporary folder in " + request.temporary);
+  return unpack_package(ArchiveFile(*std::move(archive)), target);
+}
+
+/// Checks what `deploy` would install with the request's name and file. The findings name the user's own files.
+LintReport lint_package(const LintRequest& request) {
+  const std::string own_name = absolute_folder(request.folder).filename().string();
+  LintReport report;
+  report.service = request.name.empty() ? own_name : request.name;
+  const std::string name = report.service;
+  const TemporaryFolder services(request.temporary);
+  LintRequest unpacked = request;
+  unpacked.folder = services.path() + '/' + name;
+  std::string problem;
+  if (classify_folder_name(name) != FolderName::service)
+    problem =
+        "invalid service name; choose one with --name that matches [a-z][a-z0-9_-]{0,63}, except system";
+  else if (services.path().empty())
+    problem = "cannot create a temporary folder in " + request.temporary;
+  else if (const auto made = unpack_as_deployed(request, unpacked.folder); !made)
+    problem = made.error().message();
+  else
+    report = Linter(unpacked).run();
+  if (name != own_name && report.service != name)
+    problem = fmt::format("it sets SERVICE_NAME to {0}, so it would take the calls of {0}; remove that line",
+                          report.service);
+  for (LintFinding& finding : report.findings) {
+    fs::path inside = fs::path(finding.file).lexically_relative(unpacked.folder);
+    if (!finding.file.starts_with(unpacked.folder)) continue;
+    if (inside == service_toml_name && !request.file.empty()) inside = request.file;
+    finding.file = inside == "." ? request.folder : (request.folder / inside).lexically_normal().string();
+  }
+  if (!problem.empty()) report.findings.push_back({Level::error, problem, request.folder, 0, 0});
+  report.folder = request.folder;
+  return report;
+}
+
 }  // namespace
 
-LintReport lint(const LintRequest& request) { return Linter(request).run(); }
+LintReport lint(const LintRequest& request) {
+  return request.name.empty() && request.file.empty() ? Linter(request).run() : lint_package(request);
+}
 
 }  // namespace p2p

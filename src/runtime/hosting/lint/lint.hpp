@@ -21,9 +21,10 @@
 namespace p2p {
 
 struct LintRequest {
-  std::string folder;     ///< of the service; its parent counts as the services folder
-  std::string temporary;  ///< folder for temporary files: "/tmp"
-  CompileSetup setup;     ///< `services_dir` is set by lint
+  std::string folder;      ///< of the service; its parent counts as the services folder
+  std::string name, file;  ///< as for `deploy`; with either, the package is checked instead of the folder
+  std::string temporary;   ///< folder for temporary files: "/tmp"
+  CompileSetup setup;      ///< `services_dir` is set by lint
   Compiler::Settings compiler;
   /// The program that describes a library, with its first arguments: {"/proc/self/exe", "__describe"}. Four
   /// more arguments are added, see hosting/lint/service_description.hpp.

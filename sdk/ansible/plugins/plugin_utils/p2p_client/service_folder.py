@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import stat
 import sys
 from typing import NamedTuple
@@ -14,7 +15,10 @@ from .local_files import is_link, open_source, reason
 MAX_PACKAGE_BYTES = 1 << 30
 _MAX_ENTRIES, _MAX_NAMES_BYTES, _MAX_DEPTH, _MAX_PATH_BYTES = 100_000, 40 << 20, 64, 2048
 _MAX_SETTINGS_BYTES = 64 * 1024
-_DEPLOYED_MARK = ".deployed"
+_MAX_SOURCE_BYTES = 4 << 20
+_DEPLOYED_MARK, _SETTINGS = ".deployed", "service.toml"
+_MAIN_FILES = ("main.py", "main.cpp", "main.js", "main.mjs", "main.ts")
+_DECLARED_NAME = re.compile(rb"""(?m)^[^#/=\n]*[ \t]SERVICE_NAME(?:[ \t:][^=\n]*)?=[ \t]*["']([a-z][a-z0-9_-]{0,63})["']""")
 
 
 class Entry(NamedTuple):
@@ -55,18 +59,25 @@ def _entry(file: str, path: str, facts: os.stat_result) -> Entry:
 class ServiceFolder:
     """Creating it reads the disk."""
 
-    def __init__(self, folder: str) -> None:
+    def __init__(self, folder: str, name: str | None = None, settings_file: str | None = None) -> None:
         if not os.path.isdir(folder):
             raise InvalidParams(f"{folder}: no such folder", "specify the folder of a service, such as services/web_check")
         self.root = os.path.realpath(folder)
-        self.name = os.path.basename(self.root)
+        self.name = os.path.basename(self.root) if name is None else name
+        if not re.fullmatch(r"[a-z][a-z0-9_-]{0,63}", self.name):
+            raise InvalidParams(f"{self.name}: invalid service name",
+                                "choose one with name=, using a-z, 0-9, '_' and '-', starting with a letter")
+        self._settings_source = self.file(_SETTINGS)
         self.entries: list[Entry] = []
         self.left_out: list[str] = []  # a folder ends with "/", and stands for all that is in it
         try:
             self._list("", IgnoreRules(self.root))
             own = _entry(self.root, ".", os.stat(self.root))
+            if settings_file not in (None, _SETTINGS):
+                self._replace_settings(str(settings_file))
             self._check()
             self.settings = self._read_settings()
+            self.declared_names = {} if self.name == os.path.basename(self.root) else self._find_declared_names()
         except OSError as error:
             raise InvalidParams(f"{error.filename or folder} cannot be read: {reason(error)}") from None
         self.entries.sort(key=lambda entry: os.fsencode(entry.path))
@@ -76,6 +87,10 @@ class ServiceFolder:
 
     def file(self, path: str) -> str:
         return os.path.join(self.root, *path.split("/"))
+
+    def source(self, entry: Entry) -> str:
+        """The file that has its content."""
+        return self._settings_source if entry.path == _SETTINGS else self.file(entry.path)
 
     def too_large(self, limit: str) -> TooLarge:
         return TooLarge(f"{self.root} contains more than {limit}",
@@ -103,6 +118,28 @@ class ServiceFolder:
         self.entries.append(_entry(file, path, facts))
         if is_folder:
             self._list(path + "/", rules)
+
+    def _replace_settings(self, path: str) -> None:
+        if not re.fullmatch(r"(?!-)[A-Za-z0-9_./-]{1,200}", path) or {"", ".."} & set(path.split("/")):
+            raise InvalidParams("file: expected a path inside the service's folder, such as worker.toml, "
+                                "made of letters, digits and _ - . /")
+        facts = os.stat(self.file(path))
+        if not stat.S_ISREG(facts.st_mode):
+            raise InvalidParams(f"{self.file(path)} is not a file")
+        if any(entry.path == _SETTINGS and entry.kind == stat.S_IFDIR for entry in self.entries):
+            raise InvalidParams(f"{self.file(_SETTINGS)} is a folder", "remove it, or list it in .deployignore")
+        self._settings_source = os.path.realpath(self.file(path))
+        self.entries = [entry for entry in self.entries if entry.path != _SETTINGS]
+        self.entries.append(_entry(self._settings_source, _SETTINGS, facts))
+
+    def _find_declared_names(self) -> dict[str, str]:
+        """The values of SERVICE_NAME in the main files, each with its file. The code is not run."""
+        found = {}
+        for entry in self.entries:
+            if entry.path in _MAIN_FILES and os.path.isfile(self.source(entry)):
+                with open_source(self.source(entry)) as file:
+                    found.update({name.decode(): entry.path for name in _DECLARED_NAME.findall(file.read(_MAX_SOURCE_BYTES))})
+        return found
 
     def _check(self) -> None:
         if not self.entries:
@@ -132,9 +169,9 @@ class ServiceFolder:
 
     def _read_settings(self) -> str:
         """The text of service.toml. Empty if it is too large or not text, which the nodes report when they load it."""
-        if not any(entry.path == "service.toml" for entry in self.entries):
+        if not any(entry.path == _SETTINGS for entry in self.entries):
             return ""
-        with open_source(self.file("service.toml")) as file:
+        with open_source(self._settings_source) as file:
             content = file.read(_MAX_SETTINGS_BYTES + 1)
         try:
             return content.decode() if len(content) <= _MAX_SETTINGS_BYTES else ""

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "archive/settings_file.hpp"
 #include "cli/commands/apply/file_errors.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "fleet/broadcast_options.hpp"
@@ -16,9 +17,18 @@ namespace p2p {
 namespace {
 
 /// Those of DeploymentRequest that a file may have, besides `folder`.
-constexpr std::array<std::string_view, 11> deployment_members{
-    "package",     "select", "copies",       "replace",        "replace_after_ms", "replace_unhealthy_ms",
-    "failover_ms", "batch",  "max_failures", "healthy_for_ms", "rollback"};
+constexpr std::array<std::string_view, 12> deployment_members{"package",
+                                                              "file",
+                                                              "select",
+                                                              "copies",
+                                                              "replace",
+                                                              "replace_after_ms",
+                                                              "replace_unhealthy_ms",
+                                                              "failover_ms",
+                                                              "batch",
+                                                              "max_failures",
+                                                              "healthy_for_ms",
+                                                              "rollback"};
 constexpr std::array<std::string_view, 7> deployment_selectors{"nodes",   "role",   "labels", "tags",
                                                                "service", "status", "where"};
 
@@ -70,13 +80,16 @@ Result<void> check_same_in_clones(const std::filesystem::path& folder, const Loc
 }
 
 /// The archive is not kept, since a file may name many large folders.
-Result<void> describe_entry_folder(DeploymentEntry& entry, CliContext& cli) {
-  const Result<LocalPackage> package = pack_for_upload(cli, entry.folder);
+Result<void> describe_entry_folder(DeploymentEntry& entry, const std::string& file, CliContext& cli) {
+  const Result<LocalPackage> package = pack_for_upload(cli, entry.folder, file);
   if (!package) return fail(package.error());
   if (auto same = check_same_in_clones(entry.folder, *package); !same) return same;
   entry.body.set("package", package->hash);
   describe_settings(*package, entry.body);
   entry.warnings = settings_warnings_in(package->archive);
+  if (entry.node->key != entry.folder.filename().string())
+    if (std::string problem = declared_name_problem(*package, entry.node->key); !problem.empty())
+      entry.warnings.push_back(std::move(problem));
   if (entry.body.find("program") != nullptr)
     std::ranges::move(missing_code_warnings(entry.folder, *package), std::back_inserter(entry.warnings));
   return {};
@@ -121,12 +134,16 @@ Result<DeploymentEntry> read_deployment_entry(const TomlNode& node, const std::f
   DeploymentEntry entry{.node = &node, .body = node.to_value()};
   std::erase_if(entry.body.make_object(), [](const Member& member) { return member.first == "folder"; });
   entry.body.set("service", node.key).set("whole", true);
+  const TomlNode* const file = node.find("file");
+  if (file != nullptr && (!file->value.is_string() || !is_settings_file(file->value.as_string())))
+    return invalid_at(*file, object + ": file: expected " + settings_file_rule);
   if (const TomlNode* const folder = node.find("folder")) {
     if (!folder->value.is_string() || folder->value.as_string().empty() ||
         folder->value.as_string().contains('\0'))
       return invalid_at(*folder, object + R"(: folder: expected a path, such as "services/shop")");
     entry.folder = base / folder->value.as_string();
-    if (auto packed = describe_entry_folder(entry, cli); !packed)
+    if (auto packed = describe_entry_folder(entry, file != nullptr ? file->value.as_string() : "", cli);
+        !packed)
       return invalid_at(*folder, object, packed.error());
   }
   Result<DeploymentRequest> request = read_deployment_body(entry.body);

@@ -150,7 +150,7 @@ class DeploymentsSection final : public FileSection {
   [[nodiscard]] Result<void> prepare(const ApplyStep& step, const ApplyConnection& connection) override {
     const DeploymentEntry* const entry = find_entry(string_or_empty(step.body["service"]));
     if (entry == nullptr || entry->folder.empty()) return {};
-    const Result<LocalPackage> package = pack_for_upload(connection.cli, entry->folder);
+    const Result<LocalPackage> package = pack_for_upload(connection.cli, entry->folder, entry->request.file);
     if (!package) return fail(package.error());
     if (package->hash != entry->request.package)
       return fail(Errc::conflict, entry->folder.string() + " has changed since the plan was made");

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "archive/package.hpp"
+#include "archive/settings_file.hpp"
 #include "cli/cli_context.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
@@ -194,6 +194,7 @@ std::string warn_of_widening(CliContext& cli, const Value& plan) {
 Result<Value> deployment_body(const Invocation& args, const std::string& service,
                               const LocalPackage& package) {
   Value body{{"service", service}, {"package", package.hash}};
+  if (args.has("file")) body.set("file", args.text("file"));
   if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
   if (args.has("batch")) body.set("batch", parse_amount(args.text("batch")));
   if (args.has("max-failures")) body.set("max_failures", parse_amount(args.text("max-failures")));
@@ -233,6 +234,24 @@ std::string link_name(const std::string& text) {
   return std::filesystem::is_symlink(path, error) ? path.filename().string() : "";
 }
 
+/// That of --name, or else of the folder.
+Result<std::string> name_to_deploy(const Invocation& args, CliContext& cli,
+                                   const std::filesystem::path& folder) {
+  const std::string service = args.has("name") ? args.text("name") : folder.filename().string();
+  if (!is_service_name(service))
+    return fail(Errc::invalid_params,
+                cell_text(Value(service)) +
+                    ": invalid service name; choose one with --name, using a-z, 0-9, '_' and '-', starting "
+                    "with a letter");
+  if (const std::string link = link_name(args.text("FOLDER"));
+      !args.has("name") && !link.empty() && link != service)
+    cli.terminal.err(
+        fmt::format("warning: {} is a symbolic link, so the service gets the name of its target, {}; to "
+                    "choose the name, use --name\n",
+                    cell_text(Value(link)), service));
+  return service;
+}
+
 /// The service that `text` names, also as a folder the way `deploy` takes it: "shop/", "services/shop".
 std::string service_named(std::string text) {
   if (text.find('/') == std::string::npos) return text;
@@ -262,6 +281,8 @@ Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient
 
 Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value& body) {
   Result<Value> plan = post_deployment(args, cli, client, body, true);
+  if (!plan && args.has("file") && plan.error().message().starts_with("file: unknown field"))
+    return fail(too_old_for("--file"));
   if (!plan && body.find("service_toml") != nullptr &&
       is_refused_as_unknown(client, plan.error(), teams_level)) {
     std::erase_if(body.make_object(), [](const Member& member) { return member.first == "service_toml"; });
@@ -396,20 +417,16 @@ const ListLayout deployment_list{"deployments",      "deploy ls", deployment_col
 Result<int> deploy_service(const Invocation& args, CliContext& cli) {
   const Result<std::filesystem::path> folder = folder_of(args.text("FOLDER"));
   if (!folder) return fail(folder.error());
-  const Result<LocalPackage> package = pack_for_upload(cli, *folder);
+  const Result<std::string> service = name_to_deploy(args, cli, *folder);
+  if (!service) return fail(service.error());
+  if (args.has("file") && args.text("file").empty())
+    return fail(Errc::invalid_params, std::string("--file: expected ") + settings_file_rule);
+  const Result<LocalPackage> package = pack_for_upload(cli, *folder, args.text("file"));
   if (!package) return fail(package.error());
-  const std::string service = folder->filename().string();
-  if (!is_service_name(service))
-    return fail(
-        Errc::invalid_params,
-        service +
-            ": invalid service name; rename the folder using a-z, 0-9, '_' and '-', starting with a letter");
-  if (const std::string link = link_name(args.text("FOLDER")); !link.empty() && link != service)
-    cli.terminal.err(
-        fmt::format("warning: {} is a symbolic link, so the service gets the name of its target, {}; to "
-                    "choose the name, deploy a copy of the folder\n",
-                    cell_text(Value(link)), service));
-  Result<Value> body = deployment_body(args, service, *package);
+  if (*service != folder->filename().string())
+    if (const std::string problem = declared_name_problem(*package, *service); !problem.empty())
+      return fail(Errc::invalid_params, "--name: " + problem);
+  Result<Value> body = deployment_body(args, *service, *package);
   if (!body) return fail(body.error());
   if (body->find("program") != nullptr)
     for (const std::string& warning : missing_code_warnings(*folder, *package))
@@ -601,7 +618,9 @@ Command deploy_command() {
                      .required = true,
                      .value_kind = ValueKind::folder}},
       .options =
-          {{.names = "--canary", .purpose = "update only the selected nodes and leave the others alone"},
+          {{"--name", "NAME", "the name of the service; by default, that of the folder"},
+           {"--file", "FILE", "use this file of the folder in place of its service.toml"},
+           {.names = "--canary", .purpose = "update only the selected nodes and leave the others alone"},
            {.names = "--same-nodes",
             .purpose = "keep the selection of nodes that the service is deployed to"},
            {"--copies", "N|all",
@@ -630,6 +649,7 @@ Command deploy_command() {
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin deploy services/web_check --role worker --batch 25%",
                    "p2p_admin deploy services/web_check --same-nodes",
+                   "p2p_admin deploy shop --name shop_worker --file worker.toml",
                    "p2p_admin deploy services/alerts --copies 1 --label env=prod",
                    "p2p_admin deploy services/billing --copies 1 --failover 10s",
                    "p2p_admin deploy services/web_check --canary --node web-1", "p2p_admin deploy ls",

@@ -2,14 +2,17 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "archive/settings_file.hpp"
 #include "base/files/file_io.hpp"
 #include "cli/output/cells.hpp"
 #include "client/response_error.hpp"
 #include "deploy/plans/new_settings.hpp"
+#include "model/method_path.hpp"
 
 namespace p2p {
 namespace {
@@ -36,28 +39,63 @@ Result<void> spool_piece(Result<UniqueFd>& file, std::string_view piece) {
   return fail(Error(written.error()).with("hint", "set TMPDIR to a folder that has room for the package"));
 }
 
+/// The name in a line such as `static SERVICE_NAME = 'shop';`, or else empty.
+std::string_view name_declared_in(std::string_view line) {
+  constexpr std::string_view key = " SERVICE_NAME";
+  const std::size_t start = line.find(key), equals = line.find('=');
+  if (start == line.npos || equals == line.npos || equals < start || line.find_first_of("#/") < start ||
+      line.find_first_of(" :=", start + 1) != start + key.size())
+    return {};
+  const std::size_t quote = line.find_first_not_of(' ', equals + 1);
+  if (quote == line.npos || (line[quote] != '"' && line[quote] != '\'')) return {};
+  const std::string_view name = line.substr(quote + 1, line.find(line[quote], quote + 1) - quote - 1);
+  return is_service_name(name) ? name : std::string_view();
+}
+
 }  // namespace
 
-Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::path& folder) {
+std::string declared_name_problem(const LocalPackage& package, const std::string& service) {
+  constexpr std::size_t max_source_bytes = std::size_t{4} << 20;
+  if (program_facts_in(package.archive)) return {};
+  std::string problem;
+  for (const char* const main : {"main.py", "main.cpp", "main.js", "main.mjs", "main.ts"}) {
+    std::string text = read_package_file(package.archive, main, max_source_bytes).value_or("");
+    std::ranges::replace(text, '\t', ' ');
+    for (const auto line : std::views::split(text, '\n')) {
+      const std::string_view name = name_declared_in(std::string_view(line));
+      if (name == service) return {};
+      if (!name.empty())
+        problem = fmt::format(
+            "{0} sets SERVICE_NAME to {1}, so it would take the calls of {1}; remove that line, and the "
+            "service has the name under which it is deployed",
+            main, name);
+    }
+  }
+  return problem;
+}
+
+Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::path& folder,
+                                     const std::string& file) {
   std::string bytes;
-  Result<UniqueFd> file;
+  Result<UniqueFd> spool;
   std::size_t spooled = 0;
   const bool is_shown = cli.terminal.info().err_is_terminal;
-  Result<Package> package = pack_folder(folder, [&](std::string_view piece, std::size_t expected) {
-    if (expected <= small_package_bytes) {
-      bytes.reserve(expected + package_piece);
-      bytes += piece;
-      return Result<void>();
-    }
-    spooled += piece.size();
-    if (is_shown && spooled % (4 * package_piece) < piece.size())
-      show_package_progress(cli, "packing", spooled, expected);
-    return spool_piece(file, piece);
-  });
+  Result<Package> package =
+      pack_with_settings(folder, file, [&](std::string_view piece, std::size_t expected) {
+        if (expected <= small_package_bytes) {
+          bytes.reserve(expected + package_piece);
+          bytes += piece;
+          return Result<void>();
+        }
+        spooled += piece.size();
+        if (is_shown && spooled % (4 * package_piece) < piece.size())
+          show_package_progress(cli, "packing", spooled, expected);
+        return spool_piece(spool, piece);
+      });
   if (is_shown && spooled > 0) cli.terminal.note("\r\x1b[K");
   if (!package) return fail(package.error());
   return LocalPackage{*std::move(package),
-                      *file ? ArchiveFile(*std::move(file)) : ArchiveFile(std::move(bytes))};
+                      *spool ? ArchiveFile(*std::move(spool)) : ArchiveFile(std::move(bytes))};
 }
 
 void describe_settings(const LocalPackage& package, Value& body) {

@@ -14,8 +14,13 @@ struct LocalPackage : Package {
   ArchiveFile archive;
 };
 
-/// Keeps a small package in memory, and a large one in an unnamed file in $TMPDIR or /var/tmp.
-[[nodiscard]] Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::path& folder);
+/// Keeps a small package in memory, and a large one in an unnamed file in $TMPDIR or /var/tmp. `file` is that of --file, or empty.
+[[nodiscard]] Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::path& folder,
+                                                   const std::string& file);
+
+/// Says so if the main file sets SERVICE_NAME to something else than `service`, since the code would then take the calls of
+/// that other service. Empty for a program. The code is not run, so a computed name goes unnoticed.
+[[nodiscard]] std::string declared_name_problem(const LocalPackage& package, const std::string& service);
 
 /// Adds what the node must know for a dry run before the upload to the `body` of a deployment.
 void describe_settings(const LocalPackage& package, Value& body);

@@ -89,7 +89,7 @@ Result<int> new_service(const Invocation& args, CliContext& cli) {
 }
 
 Result<int> lint_service(const Invocation& args, CliContext& cli) {
-  const Result<LintReport> report = lint_folder(args.text("DIR"));
+  const Result<LintReport> report = lint_folder(args.text("DIR"), args.text("name"), args.text("file"));
   if (!report) return fail(report.error());
   if (args.has("verbose")) cli.terminal.note(report->build_log);
   print_lint_report(*report, cli);
@@ -98,10 +98,13 @@ Result<int> lint_service(const Invocation& args, CliContext& cli) {
 
 }  // namespace
 
-Result<LintReport> lint_folder(const std::string& folder) {
+Result<LintReport> lint_folder(const std::string& folder, const std::string& name, const std::string& file) {
   const Result<Config> config = local_config();
   if (!config) return fail(config.error());
-  LintReport report = lint(lint_request_for(folder, *config));
+  LintRequest request = lint_request_for(folder, *config);
+  request.name = name;
+  request.file = file;
+  LintReport report = lint(request);
   if (report.interrupted)
     return fail(Errc::cancelled, "interrupted while checking " + report.folder, {{"interrupted", true}});
   return report;
@@ -149,8 +152,11 @@ Command lint_command() {
                          .purpose = "the service's folder",
                          .required = true,
                          .value_kind = ValueKind::folder}},
+          .options = {{"--name", "NAME", "check it as `deploy --name` would install it"},
+                      {"--file", "FILE", "use this file of the folder in place of its service.toml"}},
           .option_sets = message_options | output_options,
-          .examples = {"p2p_admin lint services/hello", "p2p_admin lint . -o json"},
+          .examples = {"p2p_admin lint services/hello", "p2p_admin lint shop --file worker.toml",
+                       "p2p_admin lint . -o json"},
           .description =
               "Checks the names of the service and its files, their owners and modes, whether the service "
               "compiles, and the methods that it declares. C++ is compiled as on a node, but in a temporary "

@@ -10,8 +10,9 @@
 
 namespace p2p {
 
-/// With this machine's settings. Problems of the service are in the report.
-[[nodiscard]] Result<LintReport> lint_folder(const std::string& folder);
+/// With this machine's settings. Problems of the service are in the report. `name` and `file` are those of `deploy`.
+[[nodiscard]] Result<LintReport> lint_folder(const std::string& folder, const std::string& name = {},
+                                             const std::string& file = {});
 
 /// The internal command with which `lint` starts this program to inspect a service library. It is not in the table of
 /// commands, because users do not type it.
