@@ -37,6 +37,7 @@ struct KnownCopy {
   bool is_deselected = false;  ///< its node no longer matches, so it is about to be removed
   bool is_unlisted = false;    ///< a program that proxies cannot reach, because its node dials out
   bool has_data = false;       ///< its data folder has files, or had some when its node last reported
+  bool awaits_data = false;    ///< it is stateful and had data, but its folder is empty now
 
   [[nodiscard]] bool serves() const noexcept {
     return state == State::ready && !is_drained && !is_deselected && !is_unlisted;

@@ -8,7 +8,10 @@
 namespace p2p {
 
 const ServiceCopies* deployed_copies(const Availability& now, std::string_view service) {
-  const auto found = std::ranges::find(now.services, service, &ServiceCopies::service);
+  auto found = std::ranges::find(now.services, service, &ServiceCopies::service);
+  if (found == now.services.end())
+    found = std::ranges::find_if(
+        now.services, [&](const ServiceCopies& each) { return each.names.contains(std::string(service)); });
   return found == now.services.end() ? nullptr : &*found;
 }
 
@@ -39,7 +42,12 @@ Result<std::string> machine_with_service(const Availability& now, const std::str
                       copy.state == silent || copy.state == unheard, copy.state != ready, !copy.has_data,
                       !copy.serves(), copy.node);
   };
-  return std::ranges::min_element(copies, {}, rank)->node;
+  const KnownCopy& best = *std::ranges::min_element(copies, {}, rank);
+  if (!best.awaits_data) return best.node;
+  return fail(Errc::conflict, "in (--in): the data of " + service + " is missing on " + best.node,
+              Value{{"hint",
+                     "`p2p_admin status` says how to restore it; to work on the empty folder, select that "
+                     "machine with --node"}});
 }
 
 }  // namespace p2p

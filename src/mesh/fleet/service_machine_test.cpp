@@ -28,6 +28,19 @@ TEST(ServiceMachine, a_stateful_service_is_entered_where_its_data_is_even_if_tha
   EXPECT_EQ(chosen_machine({{"a"}, away, {.node = "c", .has_data = true}}, true), "c");
 }
 
+TEST(ServiceMachine, a_copy_that_awaits_its_data_is_never_chosen) {
+  const KnownCopy empty{.node = "a", .state = KnownCopy::State::unready, .awaits_data = true};
+  EXPECT_EQ(chosen_machine({empty}, true), "in (--in): the data of shop is missing on a");
+  EXPECT_EQ(chosen_machine({empty, {.node = "b", .has_data = true}}, true), "b");
+}
+
+TEST(ServiceMachine, a_service_is_found_by_its_folder_before_its_name) {
+  const Availability now{{{.service = "shop_v2", .copies = {{"a"}}, .names = {"shop", "till"}},
+                          {.service = "till", .copies = {{"b"}}}}};
+  EXPECT_EQ(machine_with_service(now, "shop").value_or(""), "a");
+  EXPECT_EQ(machine_with_service(now, "till").value_or(""), "b");
+}
+
 TEST(ServiceMachine, a_selection_limits_the_choice_and_no_copy_is_an_error) {
   EXPECT_EQ(chosen_machine({{"a"}, {"b"}}, false, {"b", "c"}), "b");
   EXPECT_EQ(chosen_machine({{"a"}}, false, {"c"}),

@@ -80,6 +80,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
         service.copies.push_back(known_copy(deployment, node, fresh_from));
         service.copies.back().is_unlisted = is_unlisted;
         service.copies.back().has_data = node.has_data(deployment);
+        service.copies.back().awaits_data =
+            service.is_stateful && deployment.had_data_on(node.id) && !node.has_data(deployment);
         service.copies.back().is_deselected =
             service.among && node.neighbours.empty() && !service.among->matches(node.row);
         if (const ServiceReport* const own = node.report(deployment.service);
