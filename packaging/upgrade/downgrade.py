@@ -195,6 +195,8 @@ class Downgrade:
                  if row.get("rollout", {}).get("on_trial")],
             "does not notice a forgotten --file in an update of these services":
                 [row["service"] for row in self._rows("deployments.json", "deployments") if row.get("files")],
+            "does not run these runbooks, even for users or on a schedule, because of --in":
+                [runbook["name"] for runbook in self._runbooks() if runbook["job"].get("in")],
         }
 
     def _uses_of_teams(self) -> dict[str, list[str]]:

@@ -1,5 +1,6 @@
-// DetachedCommands: the commands of jobs that do not end with this node: those that run under another account or read
-// input, and reboots. The node implements it (src/features/jobs); the methods of `system` for commands pass requests on to it.
+// DetachedCommands: the commands of jobs that do not end with this node: those that run under another account, run in a
+// service's environment or read input, and reboots. The node implements it (src/features/jobs); the methods of `system` for
+// commands pass requests on to it.
 //
 // Threads: the main loop. A callback may run before the function returns.
 #pragma once
@@ -31,6 +32,7 @@ struct DetachedOrder {
   p2p::Value restart{};     ///< how to treat what is in the way of a reboot
   std::vector<std::string> secrets{};  ///< as in CommandRequest
   std::string by{};                    ///< the caller's name; empty: the node itself
+  std::string service{};               ///< in whose environment it runs, instead of `user`; empty: none
 };
 
 class DetachedCommands {

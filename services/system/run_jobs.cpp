@@ -190,9 +190,8 @@ Task<> Run::refuse_if_revoked(Value credential) {
 DetachedCommands& Run::detached_for_job(const Context& call) const {
   if (jobs().detached() == nullptr || jobs().is_revocable(call))
     throw Error(Errc::invalid_params,
-                "the parameters user, input, reboot, patch and restart are only for jobs, not for direct "
-                "calls; start a job "
-                "with POST /jobs");
+                "the parameters user, service, input, reboot, patch and restart are only for jobs, not for "
+                "direct calls; start a job with POST /jobs");
   return *jobs().detached();
 }
 
@@ -208,7 +207,7 @@ Task<> Run::start_detached(DetachedOrder order) {
   job_commands_.refuse_if_cancelled(order.job);
   order.by = call.caller.user;
   order.is_by_rule = jobs().is_by_rule(call) && !jobs().is_of_runbook(call);
-  if (order.user.empty())
+  if (order.user.empty() && order.service.empty())
     order.variables.insert(order.variables.begin(), job_pool_.environment().begin(),
                            job_pool_.environment().end());
   (void)co_await await_reply(
@@ -217,10 +216,11 @@ Task<> Run::start_detached(DetachedOrder order) {
 
 Task<Value> Run::start_command(std::string job, std::string command, std::string script,
                                std::vector<std::string> arguments, std::int64_t timeout_ms,
-                               std::string working_dir, std::string script_base64, std::optional<Value> env,
-                               std::string user, bool input, std::optional<Value> reboot,
-                               std::optional<Value> credential, std::optional<Value> patch,
-                               std::optional<Value> restart, std::vector<std::string> secrets) {
+                               std::optional<std::string> working_dir, std::string script_base64,
+                               std::optional<Value> env, std::string user, bool input,
+                               std::optional<Value> reboot, std::optional<Value> credential,
+                               std::optional<Value> patch, std::optional<Value> restart,
+                               std::vector<std::string> secrets, std::string service) {
   const bool is_command = !reboot && !patch;
   Value started{{"job", job}, {"started", true}};
   const Value known{{"job", job}, {"started", false}};
@@ -251,38 +251,42 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
   parameters.check_length("script", script, 0, max_script);
   parameters.check_length("script_base64", script_base64, 0, max_script);
   parameters.check_range("timeout_ms", timeout_ms, 0, max_timeout_ms);
-  parameters.check_absolute_path("working_dir", working_dir);
+  if (working_dir) parameters.check_absolute_path("working_dir", *working_dir);
   parameters.throw_if_invalid();
+  if (!service.empty() && (!user.empty() || !is_command))
+    throw Error(Errc::invalid_params, "service: cannot be combined with user, reboot or patch");
+  // A service's task starts in that service's working folder.
+  request.working_dir = std::move(working_dir).value_or(service.empty() ? "/" : ".");
   script = script_base64.empty() ? as_linux_text(std::move(script)) : std::string();
   if (!p2p::detail::append_from_base64(script_base64, script))
     throw Error(Errc::invalid_params, "script_base64: expected base64");
   request.timeout_ms = timeout_ms == 0 ? no_time_limit_ms : timeout_ms;
-  if (user.empty() && is_command) {
-    std::string text = command + '\n' + script + '\n' + working_dir;
+  if (user.empty() && service.empty() && is_command) {
+    std::string text = command + '\n' + script + '\n' + request.working_dir;
     for (const std::string& argument : arguments) text += '\n' + argument;
     if (const std::string warning = private_folder_warning(text); !warning.empty())
       started.set("warning", warning);
   }
-  if (!user.empty() || input || !is_command) {
+  if (!user.empty() || !service.empty() || input || !is_command) {
     DetachedOrder order{.job = job,
                         .user = std::move(user),
                         .command = std::move(command),
                         .script = std::move(script),
                         .arguments = std::move(arguments),
                         .variables = std::move(request.variables),
-                        .working_dir = std::move(working_dir),
+                        .working_dir = std::move(request.working_dir),
                         .timeout_ms = request.timeout_ms,
                         .has_input = input,
                         .reboot = std::move(reboot).value_or(Value()),
                         .credential = owner,
                         .patch = std::move(patch).value_or(Value()),
                         .restart = std::move(restart).value_or(Value()),
-                        .secrets = std::move(secrets)};
+                        .secrets = std::move(secrets),
+                        .service = std::move(service)};
     co_await start_detached(std::move(order));
     job_commands_.note_start(job);
     co_return started;
   }
-  request.working_dir = std::move(working_dir);
   request.secrets = std::move(secrets);
   std::string file;
   if (script.empty()) {

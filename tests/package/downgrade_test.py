@@ -73,6 +73,10 @@ class Downgrades(unittest.TestCase):
         files = {"runbooks.json": '{"runbooks": [{"definition": {"name": "heal", "job": {}, "for": ["watcher"]}}]}'}
         self.assertRegex(self.machine("1.3.0", files).losses()[0], "--for.*heal")
 
+    def test_a_runbook_in_a_services_environment_is_named(self):
+        files = {"runbooks.json": '{"runbooks": [{"definition": {"name": "dump", "job": {"in": "db"}}}]}'}
+        self.assertRegex(self.machine("1.4.0", files).losses()[0], "--in.*dump")
+
     def test_a_version_on_trial_is_named(self):
         files = {"deployments.json": '{"deployments": [{"service": "shop", "rollout": {"on_trial": true}}]}'}
         self.assertRegex(self.machine("1.4.0", files).losses()[0], "on trial.*shop")

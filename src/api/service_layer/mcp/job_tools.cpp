@@ -222,8 +222,9 @@ std::vector<RouteTool> job_tools() {
                           {"description", "How long to wait for the job to end; it continues afterwards"}}};
   const Member select{
       "select",
-      Value{{"description", R"(The machines; default: ALL. Each given selector must match: {"nodes": )"
-                            R"(["web-*", "!web-3"], "labels": ["env=prod"], "where": ["os.id=debian"]})"}}};
+      Value{{"description",
+             R"(The machines; default: ALL, or with `in` one. Each given selector must match: {"nodes": )"
+             R"(["web-*", "!web-3"], "labels": ["env=prod"], "where": ["os.id=debian"]})"}}};
   const Member after{"after", Value{{"type", Value::array({"integer", "string"})},
                                     {"description", "`next` of the previous result, unchanged"}}};
   // `stdin` and `attached` need a connection that lasts as long as the job.

@@ -201,10 +201,12 @@ void send_with_runbook_tools(ApiContext& api, const Request& request, McpReply r
     Value tools = page["tools"];
     for (const Value& row : items_of(list["runbooks"])) {
       const std::string name = std::string(runbook_prefix) + row["name"].as_string();
-      const std::string about = fmt::format(
-          "Starts a saved {} job on {}, and follows it as follow_job does. {}", plain_text(row["kind"]),
-          row["select"].size() > 0 ? json::dump(row["select"]) : "ALL machines",
-          row["description"].get<std::string>());
+      std::string machines = "ALL machines";
+      if (row["in"].is_string()) machines = "one machine that has the service " + row["in"].as_string();
+      if (row["select"].size() > 0) machines = json::dump(row["select"]);
+      const std::string about =
+          fmt::format("Starts a saved {} job on {}, and follows it as follow_job does. {}",
+                      plain_text(row["kind"]), machines, row["description"].get<std::string>());
       if (is_runbook_tool(api, name))
         tools.push_back(tool_definition(name, about, runbook_schema(api, row["params"]), false));
     }

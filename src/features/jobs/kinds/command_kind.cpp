@@ -7,6 +7,7 @@
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/running/job_vars.hpp"
 #include "jobs/running/remote_command.hpp"
+#include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 
@@ -19,16 +20,20 @@ class CommandKind final : public JobKind {
 
   [[nodiscard]] JobTraits traits(const JobSpec& spec) const override {
     const CommandJob& command = of(spec);
+    const bool is_outside = command.account || command.service;
+    const int level = command.service ? in_service_level : command.vars.empty() ? 1 : vars_level;
     return {.right = {.action = Action::run, .account = command.account.value_or("")},
             .account = command.account.value_or(""),
+            .service = command.service.value_or(""),
             .has_input = command.has_input,
-            .runs_in_task = command.account || command.has_input,
-            .coordinator_level = command.vars.empty() ? 1 : vars_level,
-            .time_to_return = command.account ? RemoteCommand::grace_for_detached : std::chrono::seconds(0)};
+            .runs_in_task = is_outside || command.has_input,
+            .coordinator_level = level,
+            .time_to_return = is_outside ? RemoteCommand::grace_for_detached : std::chrono::seconds(0)};
   }
 
   [[nodiscard]] std::vector<std::string_view> members() const override {
-    return {"command", "script", "script_base64", "arguments", "env", "as", "stdin", "working_dir", "vars"};
+    return {"command", "script", "script_base64", "arguments",   "env",
+            "as",      "in",     "stdin",         "working_dir", "vars"};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {
@@ -40,6 +45,7 @@ class CommandKind final : public JobKind {
     command.text = text_in(line) + text_in(script);
     if (!detail::append_from_base64(text_in(exact), command.text)) command.text.clear();
     if (!body["as"].is_null()) command.account = text_in(body["as"]);
+    if (!body["in"].is_null()) command.service = text_in(body["in"]);
     if (!body["working_dir"].is_null()) command.working_dir = text_in(body["working_dir"]);
     if (!line.is_null() && !body["arguments"].is_null()) return invalid_job(arguments_of_line);
     if (auto valid = read_job_flag(body, "stdin", command.has_input); !valid) return valid;
@@ -51,6 +57,11 @@ class CommandKind final : public JobKind {
     const CommandJob& command = of(spec);
     if (command.account && !is_account_name(*command.account))
       return invalid_job("as: expected the name of a Unix account, such as root");
+    if (command.service && !is_service_name(*command.service))
+      return invalid_job("in (--in): expected the name of a service, such as shop");
+    if (command.service && command.account)
+      return invalid_job(
+          "in (--in): cannot be combined with as (--as), because the service has its own account");
     if (command.working_dir && !command.working_dir->starts_with('/'))
       return invalid_job("working_dir: expected a path that starts with /");
     if (spec.wait_offline && (spec.env.size() > 0 || command.has_input))
@@ -85,6 +96,7 @@ class CommandKind final : public JobKind {
   void describe(const JobRecord& job, JobDescription& work) const override {
     const CommandJob& command = of(job.spec);
     work.account = command.account;
+    work.service = command.service;
     work.has_input = command.has_input;
     work.vars = command.vars;
   }
@@ -98,6 +110,10 @@ class CommandKind final : public JobKind {
 
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,
                                         const Rights::Nodes& nodes) const override {
+    if (of(spec).service && spec.runbook.name.empty() && by->role != Role::admin)
+      return fail(
+          Errc::forbidden, "in (--in): requires the admin role",
+          Value{{"reason", "role"}, {"hint", "ask an administrator to save the command as a runbook"}});
     if (auto allowed = admit_job_vars(of(spec), *by); !allowed && spec.runbook.name.empty())
       return fail(allowed.error());
     return JobKind::admit(spec, rights, by, nodes);
@@ -114,6 +130,7 @@ class CommandKind final : public JobKind {
 
   static void add_mode(const CommandJob& command, Value& document) {
     if (command.account) document.set("as", *command.account);
+    if (command.service) document.set("in", *command.service);
     if (command.has_input) document.set("stdin", true);
     if (!command.vars.empty()) document.set("vars", string_array(command.vars));
   }

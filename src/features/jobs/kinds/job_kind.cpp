@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 #include "auth/policy.hpp"
 #include "fleet/availability.hpp"
@@ -68,13 +69,16 @@ std::unique_ptr<MachineCall> JobKind::make_call(CommandCalls& calls, MachineCall
 
 Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
   constexpr std::array<std::string_view, 4> texts{"command", "script", "script_base64", "arguments"};
+  static const std::map<std::string, std::string> renamed{
+      {"as", "user"}, {"stdin", "input"}, {"in", "service"}};
   Value params{{"job", job.id}}, request = Value::object();
   if (job.spec.timeout) params.set("timeout_ms", job.spec.timeout->count());
   write(job.spec, request);
   for (auto& [member, value] : request.make_object()) {
     // The audit log of the job's own node has the text already, with the start of the job.
     if (node.id == job.node_id && std::ranges::count(texts, member) > 0) continue;
-    params.set(member == "as" ? "user" : member == "stdin" ? "input" : member, std::move(value));
+    const auto other = renamed.find(member);
+    params.set(other == renamed.end() ? member : other->second, std::move(value));
   }
   if (Value env = env_with_params(job.spec); env.size() > 0) params.set("env", std::move(env));
   if (job.by.credential && node.protocol_level >= job_credential_level)

@@ -21,6 +21,7 @@ namespace p2p {
 struct JobTraits {
   WantedAction right{};
   std::string changed_unit{}, account{};  ///< what each machine must permit; a dry run asks them
+  std::string service{};                  ///< in whose environment it runs; see service_nodes.hpp
   bool restarts_nodes = false;            ///< restart_rule.hpp applies
   bool reboots = false;                   ///< and not only the node restarts
   bool reboots_if_needed_now = false;

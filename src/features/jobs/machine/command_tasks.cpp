@@ -84,7 +84,7 @@ Value task_params(const system_service::DetachedOrder& order) {
                {"arguments", Value(Array(order.arguments.begin(), order.arguments.end()))},
                {"variables", Value(Array(order.variables.begin(), order.variables.end()))},
                {"secrets", string_array(order.secrets)},
-               {"login", !order.user.empty()},
+               {"login", !order.user.empty() || !order.service.empty()},
                {"working_dir", order.working_dir},
                {"timeout_ms", order.timeout_ms},
                {"input", order.has_input}};
@@ -140,13 +140,16 @@ void CommandTasks::start(const system_service::DetachedOrder& order, Reply done)
   };
   Result<std::vector<UniqueFd>> descriptors = descriptors_for(order);
   if (!descriptors) return finish(fail(descriptors.error()));
+  std::optional<TaskService> service;
+  if (!order.service.empty()) service = TaskService{.name = order.service};
   // After a downgrade, the installed program refuses the kind `masked`, whereas it would ignore `secrets`.
   channels_.start_task(
-      {.kind = order.secrets.empty() ? "command" : "masked",
+      {.kind = order.secrets.empty() && !service ? "command" : "masked",
        .user = order.user,
        .params = task_params(order),
        .descriptors = *std::move(descriptors),
-       .is_by_rule = order.is_by_rule},
+       .is_by_rule = order.is_by_rule,
+       .service = std::move(service)},
       [alive = std::weak_ptr(alive_), finish = std::move(finish)](const Result<UniqueFd>& started) {
         if (!alive.expired()) finish(started);
       });

@@ -151,6 +151,8 @@ bool NodeDetached::knows(const std::string& job) const { return reboot_.knows(jo
 void NodeDetached::start(system_service::DetachedOrder order, Reply done) {
   if (!order.patch.is_null() && order.is_by_rule)
     return done(fail(Errc::forbidden, "patch: requires the admin role"));
+  if (!order.service.empty() && order.is_by_rule)
+    return done(fail(Errc::forbidden, "in (--in): requires the admin role"));
   if (std::as_const(order.patch)["preview"] == Value(true)) order = patch_command(order, order.job);
   if (order.reboot.is_null() && order.patch.is_null()) {
     owners_.add(order.job, order.credential);

@@ -7,7 +7,9 @@
 
 #include "base/json/json.hpp"
 #include "base/secrets/digest.hpp"
+#include "fleet/broadcast_options.hpp"
 #include "jobs/planning/job_obstacles.hpp"
+#include "jobs/planning/service_nodes.hpp"
 #include "jobs/planning/service_plan.hpp"
 #include "jobs/planning/settings_preview.hpp"
 #include "jobs/restarts/restart_rule.hpp"
@@ -210,11 +212,12 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
   }
 
   void plan() {
+    if (!traits_of(spec_).service.empty() && !copies_) return find_service();
     Result<JobRecord> job = authorised_plan();
     if (!job) return finish(fail(job.error()));
     if (kind_of(spec_).needs_preparation(spec_)) return prepare(*job);
     if (traits_of(spec_).restarts_nodes && parts_.survey && !copies_) return survey_services();
-    if (copies_) {
+    if (traits_of(spec_).restarts_nodes && copies_) {
       spread_copies(*job, *copies_);
       for (std::string& warning : service_warnings(*job, jobs_.machines(), *copies_))
         warn_once(std::move(warning));
@@ -231,6 +234,16 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     list_others(then([this](const JobSummaries& others) {
       then([this] { claim_key(); })(spec_.runbook.name.empty() ? kind_of(spec_).check_rivals(spec_, others)
                                                                : check_runbook_batch(*reserved_, others));
+    }));
+  }
+
+  /// The caller is checked first, so that errors tell others nothing about the service.
+  void find_service() {
+    if (auto allowed = kind_of(spec_).admit(spec_, parts_.peers.rights(), origin_.by, {}); !allowed)
+      return finish(fail(allowed.error()));
+    parts_.survey(then([this](Availability copies) {
+      copies_ = std::move(copies);
+      plan();
     }));
   }
 
@@ -282,6 +295,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     const NodeRows rows = jobs_.read_machines();
     Result<std::vector<std::string>> selected = nodes_.empty() ? select_job_nodes(spec_, rows) : nodes_;
     if (selected && !spec_.runbook.select.is_null()) selected = within_runbook(spec_, *selected, rows);
+    if (selected && nodes_.empty() && needs_one_service_node(spec_)) selected = choose_one(*selected, rows);
     if (!selected) return fail(selected.error());
     nodes_ = *std::move(selected);
     const Result<CallerPtr> by = kind_of(spec_).admit(spec_, parts_.peers.rights(), origin_.by, nodes_);
@@ -292,12 +306,24 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
       node.leave_out(JobNodeStatus::unreachable, "not run: the machine has been removed from the inventory");
       node.certainty = Certainty::was_off;
     }
+    if (!traits_of(spec_).service.empty())
+      if (auto usable = check_service_nodes(job, rows, jobs_.machines(), *copies_); !usable)
+        return fail(usable.error());
     job.by = **by;
     job.trace = origin_.request.trace;
     job.by.expires = WallTime::max();  // it continues when the token of its user has expired
     if (auto linked = spec_.retry_of.empty() ? Result<void>() : link_to_attempts(job); !linked)
       return fail(linked.error());
     return job;
+  }
+
+  [[nodiscard]] Result<std::vector<std::string>> choose_one(const std::vector<std::string>& selected,
+                                                            const NodeRows& rows) {
+    Result<std::vector<std::string>> one = one_service_node(spec_, selected, rows, *copies_);
+    if (one && selected.size() > 1 && !read_selector(spec_.select).value_or(NodeSelector()).empty())
+      warn_once("runbook " + spec_.runbook.name + ": it runs on one machine that has " +
+                traits_of(spec_).service + ", so only " + one->front() + " of the selected ones was chosen");
+    return one;
   }
 
   /// Clients of release 1.2.0 choose the nodes of a retry themselves, so the choice is checked here.

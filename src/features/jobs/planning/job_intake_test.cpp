@@ -10,6 +10,7 @@
 #include "jobs/runbooks/runbook.hpp"
 #include "jobs/running/job_failure.hpp"
 #include "model/byte_rows.hpp"
+#include "model/protocol_level.hpp"
 #include "state/state_test_kit.hpp"
 #include "testing/capture_log.hpp"
 
@@ -79,7 +80,8 @@ struct TestKeeper {
                          {},
                          {},
                          {},
-                         std::bind_front(&Runbook::expand, &runbook)});
+                         std::bind_front(&Runbook::expand, &runbook),
+                         [this](const auto& done) { done(copies); }});
     jobs->resume();
   }
   void pass(std::chrono::seconds time = 1s) {
@@ -130,6 +132,7 @@ struct TestKeeper {
   }
 
   Runbook runbook{.name = "trim", .job = Value{{"command", "fstrim -a"}}};
+  Availability copies;
   Result<void> reporting;
   std::vector<std::string> reported;
   CallerPtr admin = service_caller("schedule", "cluster", Role::admin);
@@ -163,6 +166,51 @@ class NightlyTrim final : public Feature {
   JobIntake& jobs_;
   std::set<std::string>& ids_;
 };
+
+TEST(JobIntake,
+     a_command_in_a_service_is_refused_while_its_machine_or_a_coordinator_runs_an_earlier_release) {
+  TestKeeper keeper;
+  keeper.copies.services = {{.service = "shop", .copies = {{"web-2"}}}};
+  keeper.cluster.rows[0].role = "coordinator";
+  const JobSpec spec{.work = CommandJob{.text = "true", .service = "shop"}, .select = Value::object()};
+  for (const std::size_t older : {0UZ, 2UZ}) {
+    for (NodeRow& row : keeper.cluster.rows) row.metadata.protocol_level = in_service_level;
+    keeper.cluster.rows[older].metadata.protocol_level = in_service_level - 1;
+    const Result<Value> job = keeper.submit(spec);
+    ASSERT_FALSE(job);
+    EXPECT_THAT(job.error().message(), testing::HasSubstr("runs on " + keeper.cluster.rows[older].id + ';'));
+  }
+  EXPECT_TRUE(keeper.jobs->list().empty());
+  EXPECT_TRUE(keeper.cluster.remote.sent.empty());
+
+  keeper.cluster.rows[2].metadata.protocol_level = in_service_level;
+  ASSERT_TRUE(keeper.submit(spec));
+  EXPECT_EQ(keeper.row()["node_id"], Value("web-2"));
+  EXPECT_THAT(keeper.cluster.remote.sent.at(0).params, testing::HasSubstr(R"("service":"shop")"));
+  // Earlier releases ignore a saved job with a member that they do not know.
+  EXPECT_EQ(keeper.jobs->request_of(keeper.jobs->list().at(0).id)["in"], Value("shop"));
+}
+
+TEST(JobIntake, a_runbook_does_not_touch_the_empty_folder_of_a_copy_that_awaits_its_data) {
+  TestKeeper keeper;
+  for (NodeRow& row : keeper.cluster.rows) row.metadata.protocol_level = in_service_level;
+  keeper.copies.services = {
+      {.service = "db", .copies = {{.node = "web-2", .awaits_data = true}}, .is_stateful = true}};
+  const Value on_its_machine{{"nodes", Value::array({"web-2"})}};
+  keeper.runbook.job = Value{{"command", "dump"}, {"in", "db"}};
+  const Result<Value> chosen = keeper.submit({.select = Value::object(), .runbook = {.name = "trim"}});
+  ASSERT_FALSE(chosen);
+  EXPECT_THAT(chosen.error().message(), testing::HasSubstr("the data of db is missing on web-2"));
+
+  keeper.runbook.job.set("select", on_its_machine);
+  ASSERT_TRUE(keeper.submit({.select = Value::object(), .runbook = {.name = "trim"}}));
+  EXPECT_THAT(text_in(keeper.row()["error"]), testing::HasSubstr("not run: the data of db is missing"));
+  EXPECT_TRUE(keeper.cluster.remote.sent.empty());
+
+  ASSERT_TRUE(
+      keeper.submit({.work = CommandJob{.text = "tar x", .service = "db"}, .select = on_its_machine}));
+  EXPECT_EQ(keeper.cluster.remote.sent.size(), 1U);
+}
 
 TEST(JobIntake, a_feature_that_submits_one_key_across_a_takeover_gets_one_job) {
   MemoryStore store;

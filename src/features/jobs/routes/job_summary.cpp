@@ -77,6 +77,7 @@ constexpr std::array job_description_fields{
     field<&JobDescription::reboot>("reboot", "The options of a job that reboots machines").omit_empty(),
     field<&JobDescription::unit>("unit", "Of a job that changes a systemd unit").omit_empty(),
     field<&JobDescription::account>("as", "The account that the request named, if any").omit_empty(),
+    field<&JobDescription::service>("in", "The service in whose environment the commands run").omit_empty(),
     field<&JobDescription::has_input>("stdin", "The commands read input from a channel").omit_empty(),
     field<&JobDescription::vars>("vars", "The names of its stored variables").omit_empty(),
     field<&JobDescription::upgrade>("upgrade", "Of a job that replaces p2p_admin").omit_empty(),

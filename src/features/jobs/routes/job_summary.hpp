@@ -59,7 +59,7 @@ struct JobDescription {
   std::optional<PatchJob> patch{};
   std::optional<RebootJob> reboot{};
   std::optional<UnitJob> unit{};
-  std::optional<std::string> account{};
+  std::optional<std::string> account{}, service{};
   bool has_input = false;
   std::vector<std::string> vars{};
   std::optional<UpgradeJob> upgrade{};

@@ -123,8 +123,9 @@ std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& 
       runbook.job["select"]["where"].size() > 0 || runbook.job["select"]["where"].is_string();
   if (spec.select.is_object()) spec.select.set("where", nullptr);
   const NodeSelector select = read_selector(spec.select).value_or(NodeSelector());
-  const auto machines = select_job_nodes(spec, rows).value_or(std::vector<std::string>());
-  if (select.empty() && !has_conditions)
+  auto machines = select_job_nodes(spec, rows).value_or(std::vector<std::string>());
+  const std::string service = text_in(runbook.job["in"]);
+  if (select.empty() && !has_conditions && service.empty())
     doubts.emplace_back("it has no selectors, so it applies to all machines");
   for (const NodeSelector::Unmatched& each : select.unmatched(rows))
     if (each.members.empty())
@@ -134,6 +135,16 @@ std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& 
   const auto* const command = std::get_if<CommandJob>(&spec.work);
   if (command == nullptr) return doubts;
   add_param_doubts(runbook, *command, doubts);
+  if (!service.empty()) {
+    std::vector<std::string> others;
+    for (const std::string& id : std::exchange(machines, {}))
+      (node.placements->selects(service, id) ? machines : others).push_back(id);
+    if (machines.empty())
+      doubts.push_back("the service " + service + " is not deployed to any of its machines now");
+    else if (!others.empty() && !select.empty() && !has_conditions)
+      doubts.push_back("it would fail on " + names_text(others) + ", to which " + service +
+                       " is not deployed");
+  }
   for (const std::string& name : command->vars) {
     std::vector<std::string> lacking = machines;
     std::erase_if(lacking, [&](const std::string& id) { return node.vars->resolve(id, name).has_value(); });

@@ -1,5 +1,6 @@
 // The routes of /runbooks. Running one is a request to POST /jobs.
 #include "jobs/kinds/job_kind.hpp"
+#include "jobs/planning/job_request.hpp"
 #include "jobs/runbooks/runbooks.hpp"
 #include "model/documents/fields.hpp"
 #include "model/rights.hpp"
@@ -20,6 +21,7 @@ struct RunbookRow {
   }
   [[nodiscard]] std::string digest() const { return runbook_digest(&stored); }
   [[nodiscard]] Value select() const { return stored.definition.job["select"]; }
+  [[nodiscard]] std::string service() const { return text_in(stored.definition.job["in"]); }
   static const DocumentType document;
 };
 
@@ -43,6 +45,7 @@ constexpr std::array runbook_row_fields{
     computed<&RunbookRow::kind>("kind").one_of("command|unit|reboot|patch"),
     computed<&RunbookRow::select>("select", "The selectors of `job`")
         .schema(R"({"anyOf": [{"$ref": "#/components/schemas/Selector"}, {"type": "null"}]})"),
+    computed<&RunbookRow::service>("in", "The service in whose environment `job` runs").omit_empty(),
     computed<&RunbookRow::digest>("digest", "Of the definition, for `if_match`; only administrators get it")
         .when<&RunbookRow::shows_job>(),
     field<&RunbookRow::stored, &StoredRunbook::updated_by>("updated_by").read_only(),

@@ -150,6 +150,10 @@ Result<void> Runbooks::check_extended_parts(const RunbookChange& change,
                                             const RunbookOutcome& outcome) const {
   for (const auto* names : {&outcome.added, &outcome.changed})
     for (const std::string& name : *names) {
+      if (!change.set.at(name).job["in"].is_null())
+        if (auto known = check_level(in_service_level, "run a command in a service's environment (--in)");
+            !known)
+          return runbook_error(name, known.error());
       const std::string part = change.set.at(name).extended_part();
       if (part.empty()) continue;
       if (auto known = check_level(extended_runbooks_level, "read " + part); !known)

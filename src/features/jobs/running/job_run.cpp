@@ -337,7 +337,9 @@ void JobRun::on_started(std::size_t index) {
 void JobRun::on_warning(std::size_t index, const std::string& text) {
   // The warning about the sandbox concerns the command's text, so every node would repeat it.
   const auto* const command = std::get_if<CommandJob>(&job_.spec.work);
-  if (command != nullptr && !command->account && std::exchange(has_sandbox_warning_, true)) return;
+  if (command != nullptr && !command->account && !command->service &&
+      std::exchange(has_sandbox_warning_, true))
+    return;
   add_notice_row(job_.nodes[index].id, "warning: " + shortened(text, max_error), pending_);
   flush();
 }

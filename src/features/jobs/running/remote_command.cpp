@@ -190,6 +190,9 @@ void RemoteCommand::send_start() {
   if (!params_["patch"].is_null() && calls_.protocol_level(node_) < patch_level)
     return end({.certainty = Certainty::not_run,
                 .error = "the node is unknown or runs an earlier release, which lacks `patch`"});
+  if (!params_["service"].is_null() && calls_.is_up(node_) && calls_.protocol_level(node_) < in_service_level)
+    return end({.certainty = Certainty::not_run,
+                .error = "not run: the node runs an earlier release, which lacks --in; upgrade it first"});
   Result<Value> params = with_var_values(calls_, node_, params_);
   // After a restart of this node, the other's release and labels may not be known yet.
   if (!params && !calls_.is_up(node_) && now() < where_.wait_until)

@@ -14,7 +14,8 @@ inline constexpr Option as_option{
 
 /// The account named by --as, else by the context. Empty, also for `--as ''`: the node's own, inside its sandbox.
 [[nodiscard]] inline std::string as_user(const Invocation& args, const NodeSession& session) {
-  return args.has("as") ? args.text("as") : session.default_account();
+  if (args.has("as")) return args.text("as");
+  return args.values_of("in").empty() ? session.default_account() : "";  // a service has its own account
 }
 
 }  // namespace p2p

@@ -286,7 +286,7 @@ std::string JobOutput::missing_text(const Value& job) {
 }
 
 bool JobOutput::has_failed_in_sandbox(const Value& job) {
-  if (!job["as"].is_null() || !job["reboot"].is_null() || !job["unit"].is_null() ||
+  if (!job["as"].is_null() || !job["in"].is_null() || !job["reboot"].is_null() || !job["unit"].is_null() ||
       !job["config"].is_null() || !job["nodes"].is_array())
     return false;
   return std::ranges::any_of(job["nodes"].as_array(), [this](const Value& node) {

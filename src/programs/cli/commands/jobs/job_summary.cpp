@@ -175,6 +175,7 @@ std::string job_plan_text(const Value& plan) {
                                 : fmt::format(", and stop after more than {}",
                                               quantity(allowed.get<std::size_t>(), "failure"));
   if (plan["as"].is_string()) text += ", as " + cell_text(plan["as"]);
+  if (plan["in"].is_string()) text += ", in " + cell_text(plan["in"]);
   text += ": " +
           cut_to(job_line_text(first_line(
                      plan[plan["name"].is_null() && plan["runbook"].is_null() ? "command" : "title"]

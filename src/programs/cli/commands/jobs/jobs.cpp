@@ -48,6 +48,7 @@ constexpr Column job_columns[] = {
     {.title = "UNKNOWN", .member = "unknown_count", .cell = Cell::count, .drop_order = 2},
     {.title = "BY", .member = "by", .drop_order = 1},
     {.title = "AS", .member = "as", .drop_order = 3},
+    {.title = "IN", .member = "in", .drop_order = 3, .hides_if_empty = true},
     {.title = "STARTED", .member = "started_at", .cell = Cell::ago},
     {.title = "ENDED", .member = "ended_at", .cell = Cell::ago, .wide = true},
     {.title = "COMMAND", .member = "command", .min_width = 16},

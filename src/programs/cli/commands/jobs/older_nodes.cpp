@@ -169,8 +169,9 @@ bool is_unknown_member(const Error& error) {
 }
 
 Result<Value> submit_to_older_node(P2PClient& client, const Value& body) {
-  for (const auto& [member, option] :
-       {std::pair{"keep_available", "--keep-available"}, {"ignore_services", "--ignore-services"}})
+  for (const auto& [member, option] : {std::pair{"keep_available", "--keep-available"},
+                                       {"ignore_services", "--ignore-services"},
+                                       {"in", "--in"}})
     if (!body[member].is_null())
       return fail(Errc::conflict,
                   std::string(option) +

@@ -23,6 +23,7 @@
 #include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/connection/as_user.hpp"
 #include "cli/connection/hints.hpp"
+#include "cli/connection/in_service.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
@@ -138,13 +139,30 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
 
 /// On a protected context, and when all nodes are meant without having been named.
 bool needs_confirmation(const Invocation& args, const NodeSession& session, const Value& body) {
-  return !args.has("yes") && !args.has("dry-run") && (body["select"].is_null() || session.is_protected());
+  const bool means_all = body["select"].is_null() && body["in"].is_null();
+  return !args.has("yes") && !args.has("dry-run") && (means_all || session.is_protected());
+}
+
+Result<void> confirm_job_on(const Invocation& args, CliContext& cli, NodeSession& session, Value& body,
+                            const std::vector<std::string>& nodes) {
+  std::string verb = "run";
+  for (const std::string option : {"as", "in"})
+    if (!body[option].is_null()) verb += " --" + option + ' ' + cell_text(body[option]);
+  const std::string what = args.has("script") ? verb + " --script " + args.text("script")
+                                              : verb + " -- " + cut_to(cell_text(body["command"]), 200);
+  if (auto agreed = confirm_nodes(args, cli, session, what, nodes); !agreed) return agreed;
+  select_exactly(body, nodes);
+  return {};
 }
 
 /// Asks if that is needed, and then runs on exactly the nodes that were shown.
 Result<void> confirm_job(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
   const bool names_nodes = !body["select"].is_null();
   if (!needs_confirmation(args, session, body)) return {};
+  if (!names_nodes && args.has("in")) {
+    const Result<std::string> node = ask_machine_with_service(session.client(), args.text("in"));
+    return node ? confirm_job_on(args, cli, session, body, {*node}) : fail(node.error());
+  }
   QueryBuilder query("/cluster/nodes");
   add_selectors(args, query);
   const Result<Value> rows = fetch_list(session.client(), query, node_list);
@@ -157,12 +175,7 @@ Result<void> confirm_job(const Invocation& args, CliContext& cli, NodeSession& s
       nodes.push_back(cell_text(row["node_id"]));
   }
   if (nodes.empty() || (live == 1 && !session.is_protected())) return {};
-  const std::string verb = body["as"].is_null() ? "run" : "run --as " + cell_text(body["as"]);
-  const std::string what = args.has("script") ? verb + " --script " + args.text("script")
-                                              : verb + " -- " + cut_to(cell_text(body["command"]), 200);
-  if (auto agreed = confirm_nodes(args, cli, session, what, nodes); !agreed) return agreed;
-  select_exactly(body, nodes);
-  return {};
+  return confirm_job_on(args, cli, session, body, nodes);
 }
 
 /// Adds what the user needs to know after a failed POST /jobs.
@@ -462,6 +475,7 @@ Result<Value> job_body(const Invocation& args, CliContext& cli) {
   if (!env) return env;
   if (env->size() > 0) body->set("env", *std::move(env));
   if (args.has("var")) body->set("vars", Array(args.all("var").begin(), args.all("var").end()));
+  if (args.has("in")) body->set("in", args.text("in"));
   if (args.has("dir")) body->set("working_dir", args.text("dir"));
   if (auto added = add_job_durations(args, *body); !added) return fail(added.error());
   if (!args.has("wait-offline")) return body;
@@ -537,6 +551,7 @@ Command run_command() {
                      .takes_rest = true}},
       .options =
           {as_option,
+           in_option,
            {.names = "--stdin", .purpose = "send standard input to the command on every node"},
            {"--batch", "N|N%", "act on this many nodes at a time; implies --max-failures 0", "all"},
            {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
@@ -570,7 +585,7 @@ Command run_command() {
             .purpose =
                 "pass each machine's value of this variable from `var set`; secrets are masked in the output",
             .repeatable = true},
-           {"--dir", "PATH", "the working directory on each node", "/"},
+           {"--dir", "PATH", "the working directory on each node", "/, or the service's with --in"},
            {"--runbook", "NAME",
             "start this runbook; the words of COMMAND are its parameters, as NAME=VALUE, and selectors "
             "narrow its machines"},
@@ -581,7 +596,8 @@ Command run_command() {
           {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",
            "p2p_admin run --as root --role worker --batch 25% -- 'apt-get update && apt-get -y upgrade'",
            "p2p_admin run --stdin --node db-1 --as postgres -- psql < fix.sql",
-           "p2p_admin run --group -- uname -r", "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
+           "p2p_admin run --in shop -- python3 manage.py clearsessions", "p2p_admin run --group -- uname -r",
+           "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
            "p2p_admin run --node db-1 --raw -- tar -cz /etc > etc.tar.gz",
            "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
            "p2p_admin run --label env=prod --var DB_PASSWORD --script dump.sh",
@@ -595,6 +611,9 @@ Command run_command() {
           "that are off remain, and the job waits for them.\n"
           "With --as, the command runs outside the node's sandbox and survives a restart of the node. With "
           "--stdin, a command whose input breaks off is killed and counts as failed.\n"
+          "With --in, the command runs in a service's environment, also while that service is down, and the "
+          "service's secrets are masked. Unless you select nodes, it runs on one machine that has the "
+          "service.\n"
           "The job continues if you lose this terminal; reattach from any node with `jobs attach`. Ctrl-C "
           "cancels the job.\n"
           "Exits with status 0 if the command succeeded on every selected machine and all output was "

@@ -390,6 +390,7 @@ Command runbook_set_command() {
       .examples =
           {"p2p_admin runbook set vacuum --script vacuum.sh --label team=db --param 'table=[a-z_]+'",
            "p2p_admin runbook set trim --as root --cron '30 2 * * *' --zone Europe/Berlin -- fstrim -a",
+           "p2p_admin runbook set dump --in db --cron '0 3 * * *' --script dump.sh",
            "p2p_admin runbook set reload-web --unit nginx --action reload --node 'web-*' --batch 1",
            "p2p_admin runbook set heal --unit nginx --label team=shop --batch 1 --for watcher",
            "p2p_admin runbook set updates --patch --security --reboot --role worker --cron '0 4 * * tue#2'"},

@@ -88,7 +88,9 @@ std::string text_of_job(const Value& parameters, const std::string& job) {
     return text;
   }
   const bool has_input = parameters["stdin"] == Value(true) || parameters["input"] == Value(true);
+  const Value& service = parameters["in"].is_null() ? parameters["service"] : parameters["in"];
   const std::string arguments = (user.is_string() ? " as " + cell_text(user) : "") +
+                                (service.is_string() ? " in " + cell_text(service) : "") +
                                 (has_input ? " with input" : "") + text_of_arguments(parameters);
   if (parameters["command"].is_string()) return "run" + arguments + " -- " + cell_text(parameters["command"]);
   if (parameters["script"].is_string())
