@@ -64,10 +64,11 @@ class Command(JobSpec):
     vars: str | Sequence[str] = ()
     cwd: Word | None = None
     wait_offline: float | None = None
+    in_service: str | None = None  # run in this service's environment; without selectors, on one of its machines
 
     def members(self) -> Document:
         # `stdin` is always sent: the releases that reject it would also alter the output, and leave out machines that are off.
-        return super().members() | self._what_runs() | without_none(
+        return super().members() | self._what_runs() | without_none(**{"in": self.in_service}) | without_none(
             stdin=input_flag(self.stdin), env=variables(self.env), wait_offline_ms=milliseconds(self.wait_offline),
             working_dir=None if self.cwd is None else _text("cwd", self.cwd), vars=texts("vars", self.vars) or None)
 

@@ -67,7 +67,7 @@ async def job_request(session: Session, spec: JobSpec, selection: Selection) -> 
                             f"not {type(spec).__name__}")
     body = spec.members() | without_none(select=selection.select() or None)
     needed: list[Package] = []
-    if isinstance(spec, Command) and (account := session.account(spec.user)):
+    if isinstance(spec, Command) and (account := session.account(spec.user) if spec.in_service is None else spec.user):
         body["as"] = account
     if isinstance(spec, (Upgrade, Rollback)) and (packages := await read_packages(texts("packages", spec.packages))):
         body["upgrade"]["packages"] = [package.sha256 for package in packages]
@@ -137,7 +137,7 @@ async def run(session: Session, /, command: Word | Sequence[Word] | None = None,
               env: Mapping[str, Word] | None = None, cwd: Word | None = None, timeout: float | None = None,
               batch: int | str | None = None, batch_wait: float | None = None, max_failures: int | str | None = None,
               wait_offline: float | None = None, max_output: int = MAX_OUTPUT_BYTES, on_output: OnOutput | None = None,
-              vars: str | Sequence[str] = (), name: str | None = None, key: str | None = None,
+              vars: str | Sequence[str] = (), name: str | None = None, key: str | None = None, in_service: str | None = None,
               **selectors: Selector) -> Results[RunResult]:
     """Runs a command or a script on the selected machines, or on all, and returns a result for each, also for one that is off.
 
@@ -145,13 +145,15 @@ async def run(session: Session, /, command: Word | Sequence[Word] | None = None,
     implies max_failures=0. `max_output` is the number of bytes that are kept for each machine. `on_output(node, stream, data)`
     gets all output as it arrives. With `wait_offline`, it waits so many seconds for machines that are off. An interrupt, or the
     cancellation of the task, cancels the job, unless an earlier request with the same `key` has started it.
-    `vars` names stored variables for the command's environment; secrets among them are masked in the output."""
+    `vars` names stored variables for the command's environment; secrets among them are masked in the output.
+    With `in_service`, it runs in that service's environment, and without selectors on one machine that has the service."""
     session.check_unprotected("run")
     if isinstance(command, JobSpec):
         raise InvalidParams(f"run: expected a command line, not {type(command).__name__}", "use start() and attach()")
     selection, output = Selection(selectors), JobOutput(max_output, on_output)
     spec = Command(command, script=script, args=args, user=user, stdin=stdin is not None, env=env, cwd=cwd, timeout=timeout,
-                   batch=batch, batch_wait=batch_wait, max_failures=max_failures, wait_offline=wait_offline, name=name, vars=vars)
+                   batch=batch, batch_wait=batch_wait, max_failures=max_failures, wait_offline=wait_offline, name=name, vars=vars,
+                   in_service=in_service)
     data = _input(stdin)
     started = await _submit(session, spec, key, selection)
     return await follow(session, started, output, data, selection, owns_job=not started.get("repeated"))
