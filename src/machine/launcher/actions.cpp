@@ -172,6 +172,18 @@ Outcome<Answer> end_unit(const Request& request) {
   return Answer{};
 }
 
+/// `units`: one on each line. `deploy rm` does not end tasks, so it would be wrong advice for them.
+std::string why_in_use(const Request& request, const std::string& units) {
+  const std::string all = names_of(request).all_units, tasks = all.substr(0, all.find('*')) + "task-";
+  std::istringstream lines(units);
+  for (std::string line; std::getline(lines, line);)
+    if (!line.contains(tasks))
+      return request.service + ": it is running; remove it first with `p2p_admin deploy rm`";
+  return request.service +
+         ": a command or shell still runs in its environment; wait for that, or end it as root with: " +
+         "systemctl stop '" + tasks + "*'";
+}
+
 /// The account is deleted last, so that no file keeps a uid that someone else may get.
 Outcome<Answer> purge_service(const Request& request) {
   const Names names = names_of(request);
@@ -182,8 +194,7 @@ Outcome<Answer> purge_service(const Request& request) {
                            ": no account or data for this port; list them with: grep ^p2ps- /etc/passwd");
   const Outcome<std::string> units = run_tool({"systemctl", "list-units", "--no-legend", names.all_units});
   if (!units) return std::unexpected(units.error());
-  if (!units->empty())
-    return std::unexpected(request.service + ": it is running; remove it first with `p2p_admin deploy rm`");
+  if (!units->empty()) return std::unexpected(why_in_use(request, *units));
   remove_unused_folders();
   Outcome<std::string> done =
       run_tool({"rm", "-rf", "--one-file-system", names.state_folder, names.cache_folder});

@@ -79,6 +79,30 @@ TEST(Launcher, RecognizesOnlyItsOwnUnits) {
     EXPECT_FALSE(parse_unit_name(unit)) << unit;
 }
 
+TEST(Launcher, ATaskHasTheAccountDataAndLimitsOfItsServiceInAUnitOfItsOwn) {
+  const Outcome<Request> task = parse_request("start 8001 shop task-7 256 50 512\n");
+  ASSERT_EQ(task, (Request{Verb::start, 8001, "shop", 7, 256, 50, 512, 0, true}));
+  const Names names = names_of(*task), copy = names_of({.port = 8001, .service = "shop", .slot = 7});
+  EXPECT_EQ(names.unit, "p2p-admin-service-shop@8001-task-7.service");
+  EXPECT_NE(names.private_folder, copy.private_folder);
+  EXPECT_NE(names.runner_socket, copy.runner_socket);
+  EXPECT_EQ(names.state_folder, copy.state_folder);
+  EXPECT_EQ(names.all_units, copy.all_units);
+  EXPECT_THAT(unit_command(*task, {}), IsSupersetOf(std::vector<std::string>{
+                                           "--property=User=" + copy.account, "--property=MemoryMax=256M",
+                                           "--property=NoNewPrivileges=yes"}));
+  EXPECT_FALSE(parse_unit_name(names.unit));  // or a restarted node would stop it
+}
+
+TEST(Launcher, TheSlotOfATaskIsANumberAndNoPath) {
+  EXPECT_EQ(parse_request("stop 1 a task-7\n"), (Request{Verb::stop, 1, "a", 7, 0, 0, 0, 0, true}));
+  for (const char* line : {"stop 1 a task-\n", "stop 1 a task\n", "stop 1 a task-07\n", "stop 1 a task--1\n",
+                           "stop 1 a task-task-1\n", "stop 1 a task-../1\n", "stop 1 a task-*\n",
+                           "stop 1 a task-4294967296\n", "start 1 a task-1 0 0 0 /bin/sh\n",
+                           "start 1 a 1 task-1 0 0\n", "purge 1 a task-0\n", "data 1 a task-0\n"})
+    EXPECT_FALSE(parse_request(line)) << line;
+}
+
 TEST(Launcher, LeavesOutWhatAnOldSystemdRefuses) {
   const Request request{Verb::start, 1, "a"};
   EXPECT_THAT(unit_command(request, {.systemd_version = 247}), Contains(HasSubstr("ProtectProc")));

@@ -36,7 +36,9 @@ Result<RunnerMessage> task_message(const TaskOrder& order, const AccountFolders&
     run.add("variable", std::move(variable));
   }
   if (!cache.empty()) run.add("variable", "HOME=" + folders.cache);
-  run.add("directory", order.archives.empty() ? folders.files : folders.files + '/' + order.archives[0].name);
+  std::string directory = order.directory.empty() ? folders.files : order.directory;
+  if (!order.archives.empty()) directory += '/' + order.archives.front().name;
+  run.add("directory", std::move(directory));
   for (const AccountSpec::Archive& archive : order.archives) {
     run.add("archive", archive.name);
     run.attach("archive " + archive.name, archive.file->get());

@@ -21,6 +21,7 @@ struct TaskOrder {
   std::vector<std::string> environment{};  ///< "NAME=value": what the service gets from the node
   std::string search_prefix{};  ///< is put before PATH; under an account, it is relative to the cache folder
   std::vector<AccountSpec::Archive> archives{};  ///< none, or the service's folder
+  std::string directory{};  ///< the working folder if there is no archive; empty: the runner's own
   ProcessSettings::Limits limits{};
   UniqueFd channel{};  ///< the task's stdin
 };

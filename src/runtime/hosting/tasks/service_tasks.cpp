@@ -112,6 +112,7 @@ void ServiceTasks::start(Request request, Done done) {
       fs::absolute(other.empty() ? settings_.services_dir + '/' + folder : other, ignored).lexically_normal();
   start->source = {.service = folder,
                    .files = files.has_filename() ? files : files.parent_path(),
+                   .is_installed = other.empty(),
                    .needs_only_data = start->request.needs_only_data,
                    .accounts = settings_.accounts,
                    .search_path = settings_.hosts.path(),
@@ -160,9 +161,11 @@ void ServiceTasks::on_planned(const StartPtr& start) {
                   .environment = environment_of(settings_.hosts, plan.kind, process),
                   .search_prefix = plan.environment ? plan.environment->folder + "/bin" : "",
                   .archives = plan.files.archives,
+                  .directory = plan.directory,
                   .limits = process.limits,
                   .channel = std::move(start->request.channel)};
-  plan.needs_pip ? install_packages(start) : run(start);
+  if (plan.needs_pip) return install_packages(start);
+  run(start);
 }
 
 void ServiceTasks::install_packages(const StartPtr& start) {
@@ -180,7 +183,8 @@ void ServiceTasks::install_packages(const StartPtr& start) {
       return failure;
     };
     run_on_pool(loop_, alive_, conclude, [this, start](const std::optional<FailureReason>& failure) {
-      failure ? start->finish(fail(Errc::unavailable, failure->text())) : run(start);
+      if (failure) return start->finish(fail(Errc::unavailable, failure->text()));
+      run(start);
     });
   };
   pip_.compile(std::move(task), [] {}, std::move(done));

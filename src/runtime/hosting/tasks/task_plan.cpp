@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "archive/package.hpp"
 #include "base/files/read_text.hpp"
 #include "hosting/accounts/account_data.hpp"
 #include "hosting/processes/pip_task.hpp"
@@ -69,6 +70,23 @@ HostingResult<void> plan_task_packages(const TaskSource& source, TaskPlan& plan)
   return {};
 }
 
+/// A task gets a copy of the files, so that it keeps them when the service is updated or removed. The exception is a service
+/// that runs in the very folder that people have put there. That may have what no package can, such as a virtual environment.
+HostingResult<void> plan_task_files(const TaskSource& source, const FolderListing& listing, TaskPlan& plan) {
+  const std::filesystem::path files = source.files;
+  std::error_code ignored;
+  const bool runs_in_copy = plan.has_own_account || plan.kind == ServiceSource::Kind::program;
+  if (source.is_installed && !runs_in_copy && !std::filesystem::exists(files / deployed_mark, ignored)) {
+    plan.directory = files;
+    return {};
+  }
+  const auto package = pack_service(source.accounts, files.parent_path(), listing);
+  if (!package) return failed_step(package.error());
+  plan.files = package->spec;
+  plan.files.service = plan.files.archives.front().name = source.service;
+  return {};
+}
+
 HostingResult<TaskPlan> plan_with_files(const TaskSource& source, const FolderListing& listing) {
   auto settings = read_task_settings(source, listing);
   if (!settings) return failed_step(settings.error());
@@ -79,14 +97,10 @@ HostingResult<TaskPlan> plan_with_files(const TaskSource& source, const FolderLi
     return failed_step("account",
                        "its data has not been moved to its own account yet; let the service start under that "
                        "account first");
-  const auto package =
-      pack_service(source.accounts, std::filesystem::path(source.files).parent_path(), listing);
-  if (!package) return failed_step(package.error());
   TaskPlan plan{.has_own_account = choice->is_own,
                 .settings = *settings,
-                .kind = kind_of_task_files(*settings, listing),
-                .files = package->spec};
-  plan.files.service = plan.files.archives.front().name = source.service;
+                .kind = kind_of_task_files(*settings, listing)};
+  if (auto planned = plan_task_files(source, listing, plan); !planned) return failed_step(planned.error());
   if (auto planned = plan_task_packages(source, plan); !planned) return failed_step(planned.error());
   return plan;
 }

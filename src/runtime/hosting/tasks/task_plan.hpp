@@ -13,8 +13,9 @@
 namespace p2p {
 
 struct TaskSource {
-  std::string service{};  ///< the name of its folder among the services
-  std::string files{};    ///< the path of the version's folder
+  std::string service{};      ///< the name of its folder among the services
+  std::string files{};        ///< the path of the version's folder
+  bool is_installed = false;  ///< that folder is the one among the services
   bool needs_only_data = false;
   AccountPolicy accounts{};
   std::string search_path{}, environments{};  ///< as in ExaminationRequest
@@ -24,7 +25,8 @@ struct TaskPlan {
   bool has_own_account = false;
   ServiceSettings settings{};  ///< without the values of its variables
   ServiceSource::Kind kind = ServiceSource::Kind::none;
-  AccountSpec files{};  ///< it has no archive with `needs_only_data`
+  AccountSpec files{};      ///< it has no archive with `needs_only_data` or `directory`
+  std::string directory{};  ///< of a task that uses the service's folder itself, and no copy
   std::optional<PythonEnvironment> environment{};
   bool needs_pip = false;
 };
