@@ -313,6 +313,14 @@ class Mixed(Cluster):
         for name in NAMES:
             self.assertIn(name, verified)
 
+    def test_shell_in_a_service_never_becomes_an_ordinary_shell(self):
+        old = self.hub if self.coordinator_program == OLD else self.web
+        mark = old.home / "entered"
+        status, text = self.hub.tool(NEW, "shell", old.name, "--in", "probe", text=f"touch {mark}\n")
+        self.assertNotEqual(status, 0, text)
+        self.assertRegex(text, "(?i)upgrade")
+        self.assertFalse(mark.exists())
+
     def test_doctor_finds_that_the_nodes_reach_each_other(self):
         for machine in self.nodes:
             checks = json.loads(machine.ran("doctor", "-o", "json").stdout)["checks"]

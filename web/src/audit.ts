@@ -67,7 +67,8 @@ export function textOfAct(entry: AuditEntry): string {
   const shell = recordingOf(entry);
   if (shell && action === 'channel.recording') return `read the recording ${shell} on ${object}`;
   if (shell) {
-    const notes = [shell !== params['id'] && 'attached again', params['as'] && `as ${params['as']}`, params['reason'] && `ended: ${params['reason']}`];
+    const service = params['in'] ?? (params['params'] as { in?: Json } | undefined)?.in;
+    const notes = [shell !== params['id'] && 'attached again', params['as'] && `as ${params['as']}`, service && `in ${service}`, params['reason'] && `ended: ${params['reason']}`];
     return [`used a shell, see: shell ${object} --replay ${shell}`, ...notes.filter(Boolean).map((note) => `(${note})`)].join(' ');
   }
   if (action === 'recording.removed') return `removed the recording ${object}: ${String(params['reason'])}`;

@@ -63,7 +63,8 @@ void OpenChannels::open(Opening opening, Reply reply) {
   const Number number = ++last_;
   Entry& entry = entries_[number] = Entry{std::move(opening), rfc3339(node_.clock.wall()), std::move(reply)};
   AuditEvent& event = entry.opening.event;
-  event.action = "channel." + entry.opening.kind;
+  // A variant such as shell.in is audited as its kind.
+  event.action = "channel." + entry.opening.kind.substr(0, entry.opening.kind.find('.'));
   event.object = entry.opening.request.node;
   event.params = audited_params(entry.opening.request);
   entry.revocation = node_.peers.revocations().watch(

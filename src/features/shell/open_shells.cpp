@@ -16,6 +16,20 @@ constexpr std::size_t max_owner_file = std::size_t{64} << 10;
 constexpr std::string_view unrecorded_end =
     "its end was not recorded, because the process that recorded the shell was killed or the node's disk was "
     "full";
+/// Less than the time for which clients and other nodes wait for a channel.
+constexpr std::chrono::seconds time_to_enter_service{23};
+
+/// Reports a slow start while the client still listens. The task then finds its channel closed, and starts no shell.
+SocketDone with_deadline(NodeContext& node, const std::string& service, SocketDone done) {
+  const auto answer = [waiting = std::make_shared<SocketDone>(std::move(done))](Result<UniqueFd> socket) {
+    if (*waiting) std::exchange(*waiting, nullptr)(std::move(socket));
+  };
+  node.loop.post_at(node.clock.now() + time_to_enter_service, [answer, service] {
+    answer(fail(Errc::unavailable, service + ": its files or Python packages are still being prepared, so no "
+                                             "shell was started; try again in a minute"));
+  });
+  return answer;
+}
 
 }  // namespace
 
@@ -40,10 +54,12 @@ void OpenShells::load(const std::string& id) {
   owner = {(*saved)["subject"].as_string(), (*saved)["as"].as_string(),
            TokenOrigin::read((*saved)["opened_with"]), TokenOrigin::read((*saved)["attached_with"])};
   if (const Value& role = (*saved)["role"]; role.is_string()) owner.role = role_of(role.as_string());
+  if (const Value& service = (*saved)["in"]; service.is_string()) owner.service = service.as_string();
 }
 
 Result<void> OpenShells::save(const std::string& id, const Owner& owner) const {
   Value saved{{"subject", owner.subject}, {"as", owner.account}, {"role", role_name(owner.role)}};
+  if (!owner.service.empty()) saved.set("in", owner.service);
   if (owner.opened_with) saved.set("opened_with", owner.opened_with->to_value());
   if (owner.attached_with) saved.set("attached_with", owner.attached_with->to_value());
   const std::string file = path(id, ".json"), text = json::dump(saved);
@@ -70,7 +86,7 @@ void OpenShells::remove_files(const std::string& id) const {
   for (const char* extension : {".sock", ".json"}) (void)::unlink(path(id, extension).c_str());
 }
 
-void OpenShells::start(const ChannelRequest& request, SocketDone done) {
+void OpenShells::start(const ChannelRequest& request, const std::string& service, SocketDone done) {
   if (shells_.contains(request.id))
     return done(fail(Errc::conflict, "there is already a shell " + request.id));
   if (shells_.size() >= max_shells)
@@ -78,6 +94,7 @@ void OpenShells::start(const ChannelRequest& request, SocketDone done) {
                                                    request.node, max_shells)));
   Owner owner{request.caller->subject, request.user, request.caller->credential};
   owner.role = request.caller->role;
+  owner.service = service;
   Result<std::vector<UniqueFd>> descriptors = create_files(request.id, owner);
   if (descriptors && request.is_by_rule())
     if (auto marked = recordings_.set_owner(request.id, *request.caller); !marked)
@@ -89,12 +106,16 @@ void OpenShells::start(const ChannelRequest& request, SocketDone done) {
   }
   // If the task does not start, its lock is released, and `check` cleans up.
   shells_.emplace(request.id, std::move(owner));
-  node_.channels.start_task({.kind = "shell",
-                             .user = request.user,
-                             .params = Value{{"id", request.id}},
-                             .descriptors = *std::move(descriptors),
-                             .is_by_rule = request.is_by_rule()},
-                            std::move(done));
+  TaskRequest task{.kind = "shell",
+                   .user = request.user,
+                   .params = Value{{"id", request.id}},
+                   .descriptors = *std::move(descriptors),
+                   .is_by_rule = request.is_by_rule()};
+  if (!service.empty()) {
+    task.service = TaskService{service};
+    done = with_deadline(node_, service, std::move(done));
+  }
+  node_.channels.start_task(std::move(task), std::move(done));
 }
 
 Result<UniqueFd> OpenShells::attach(const std::string& id, const ChannelRequest& request) {
@@ -152,6 +173,7 @@ void OpenShells::kill(const std::string& id, const char* why) const {
 void OpenShells::record_end(const std::string& id, const Owner& owner) const {
   Value params{{"id", id}, {"reason", recordings_.end_of(id).value_or(std::string(unrecorded_end))}};
   if (!owner.account.empty()) params.set("as", owner.account);
+  if (!owner.service.empty()) params.set("in", owner.service);
   auto caller = std::make_shared<Caller>();
   caller->subject = owner.subject;
   caller->role = owner.role;

@@ -21,7 +21,8 @@ class OpenShells {
 
   OpenShells(NodeContext& node, RecordingFiles recordings);
 
-  void start(const ChannelRequest& request, SocketDone done);
+  /// `service`: in whose environment it runs; empty: none.
+  void start(const ChannelRequest& request, const std::string& service, SocketDone done);
   [[nodiscard]] Result<UniqueFd> attach(const std::string& id, const ChannelRequest& request);
   /// Call it once a second. Returns whether a shell has ended.
   bool check();
@@ -32,6 +33,7 @@ class OpenShells {
     /// Of the first and of the latest connection. Revoking either ends the shell.
     std::optional<TokenOrigin> opened_with{}, attached_with{};
     Role role = Role::admin;
+    std::string service{};
   };
 
   void load(const std::string& id);

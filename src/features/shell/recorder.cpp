@@ -30,13 +30,14 @@ void append_cast_event(std::string& lines, double time, char code, std::string_v
 
 }  // namespace
 
-Result<void> Recorder::start(TerminalSize size, const std::string& term) {
+Result<void> Recorder::start(TerminalSize size, const std::string& term, const std::string& title) {
   started_ = clock_.now();
   has_terminal_ = !term.empty();
   Value header{{"version", 2},
                {"width", size.columns},
                {"height", size.rows},
                {"timestamp", std::chrono::system_clock::to_time_t(clock_.wall())}};
+  if (!title.empty()) header.set("title", title);
   if (has_terminal_) header.set("env", Value{{"TERM", term}});
   return append(json::dump(header) + '\n');
 }

@@ -33,7 +33,7 @@ class Recorder {
       : file_(std::move(file)), clock_(clock), limit_(limit) {}
 
   /// `term` is empty without a terminal. Line feeds are then recorded as a terminal would have sent them.
-  [[nodiscard]] Result<void> start(TerminalSize size, const std::string& term);
+  [[nodiscard]] Result<void> start(TerminalSize size, const std::string& term, const std::string& title = {});
   void add_output(std::string_view bytes);
   void add_resize(TerminalSize size);
   /// Syncs the file. `reason`: "exit status 0".

@@ -13,6 +13,7 @@ constexpr std::size_t max_newcomers = 4;
 constexpr std::uint64_t max_terminal_side = 10'000;
 /// How long a shell may take to exit after the hang-up, and the client to take the last frame.
 constexpr std::chrono::milliseconds hang_up_time{2000};
+constexpr int idle_wait_ms = 1000, echo_wait_ms = 50;
 
 /// The connection is closed afterwards, so a failure changes nothing.
 void refuse(Channel& channel, const Error& error) {
@@ -31,6 +32,11 @@ std::optional<TerminalSize> read_terminal_size(const Value& message) {
                       rows = read_count(message["rows"]).value_or(0);
   if (std::min(columns, rows) == 0 || std::max(columns, rows) > max_terminal_side) return std::nullopt;
   return TerminalSize{static_cast<std::uint16_t>(columns), static_cast<std::uint16_t>(rows)};
+}
+
+RunningShell::RunningShell(Parts parts) : parts_(std::move(parts)), heard_at_(parts_.clock.now()) {
+  if (parts_.service == nullptr) return;
+  for (const std::string& secret : parts_.service->secrets) mask_.add(secret);
 }
 
 void RunningShell::run(Channel first) {
@@ -52,7 +58,8 @@ void RunningShell::wait_and_read() {
                               {parts_.listener.get(), POLLIN, 0},
                               {stream_.input().empty() ? -1 : parts_.process.input(), POLLOUT, 0}};
   for (const Channel& newcomer : newcomers_) watched.push_back({newcomer.fd(), POLLIN, 0});
-  (void)::poll(watched.data(), watched.size(), 1000);
+  if (::poll(watched.data(), watched.size(), holds_echo() ? echo_wait_ms : idle_wait_ms) == 0 && holds_echo())
+    stream_.write(mask_.apply({}, shown_, true));
   if (watched[0].revents != 0) receive();
   if (watched[1].revents != 0) read_output();
   if (watched[2].revents != 0) take_signals();
@@ -66,9 +73,17 @@ void RunningShell::take_signals() {
   // The limit is more than the kernel buffers, and stops a background job that keeps writing.
   for (std::size_t drained = 0, got = 1; got > 0 && drained < ChannelFrame::max_body; drained += got)
     got = read_output();
+  pass_on({}, true);
   parts_.process.hang_up();
   stream_.finish();
-  if (client_) client_->queue(Value{{"status", status_.value_or(0)}});
+  if (parts_.service != nullptr) limit_reason_ = parts_.service->limit_reason();
+  report_status();
+}
+
+void RunningShell::report_status() {
+  if (!client_ || !status_) return;
+  if (!limit_reason_.empty()) client_->queue(Value{{"warning", "the shell " + limit_reason_}});
+  client_->queue(Value{{"status", *status_}});
 }
 
 void RunningShell::greet_newcomers() {
@@ -111,7 +126,7 @@ void RunningShell::welcome(Channel channel) {
                        {"attachment", attachment_},
                        {"received", stream_.rewind_input()},
                        {"position", stream_.confirmed()}});
-  if (status_) client_->queue(Value{{"status", *status_}});
+  report_status();
   told_problem_.clear();
   heard_at_ = parts_.clock.now();
   receive();  // frames may have been read together with the first one
@@ -161,10 +176,26 @@ std::size_t RunningShell::read_output() {
   if (got == 0 || (got < 0 && errno != EAGAIN)) parts_.process.close_output();
   if (got <= 0) return 0;
   const std::string_view bytes(buffer_.data(), static_cast<std::size_t>(got));
-  stream_.write(bytes);
-  send();  // first, so that an echo does not wait for the disk
-  parts_.recorder.add_output(bytes);
+  pass_on(bytes, false);
   return bytes.size();
+}
+
+void RunningShell::pass_on(std::string_view output, bool is_end) {
+  const auto masked = [&](SecretMask::Stream& stream) {
+    return mask_.empty() ? std::string(output) : mask_.apply(output, stream, is_end);
+  };
+  stream_.write(masked(shown_));
+  if (!is_end) send();  // first, so that an echo does not wait for the disk
+  parts_.recorder.add_output(masked(recorded_));
+}
+
+/// The mask holds back what may be the beginning of a secret. On a terminal, the client gets that after a pause:
+///
+///  1. The user types `l`, with which a secret begins. The mask holds the echo back.
+///  2. No more output follows, because the user waits to see the letter.
+///  3. After `echo_wait_ms`, it is shown. The recording keeps waiting, so it does not get even a secret that is typed.
+bool RunningShell::holds_echo() const {
+  return !shown_.held.empty() && parts_.process.has_terminal() && wants_output();
 }
 
 void RunningShell::send() {
@@ -187,6 +218,7 @@ void RunningShell::send() {
 }
 
 std::string RunningShell::end_reason() const {
+  if (!limit_reason_.empty()) return "it " + limit_reason_;
   if (status_) return "exit status " + std::to_string(*status_);
   if (end_ == End::revoked) return "the user's access was revoked";
   if (end_ == End::login_expired) return "the user's login has expired";
@@ -206,6 +238,7 @@ void RunningShell::end() {
     if (::poll(&signalled, 1, 100) > 0) (void)parts_.signals.take();
   }
   parts_.process.kill_shell();
+  parts_.recorder.add_output(mask_.apply({}, recorded_, true));
   parts_.recorder.end(end_reason());
   if (!client_) return;
   client_->set_timeout(hang_up_time);

@@ -25,6 +25,10 @@ class ShellFeature final : public Feature {
     node.channels.add({.name = "shell",
                        .open = std::bind_front(&ShellFeature::open_shell, this),
                        .admit = std::bind_front(&ShellFeature::admit, this, "attach")});
+    // A kind of its own, because release 1.4.0 would ignore a parameter and start an ordinary shell. No rule admits to it.
+    node.channels.add({.name = "shell.in",
+                       .open = std::bind_front(&ShellFeature::open_shell_in_service, this),
+                       .protocol_level = in_service_level});
     node.channels.add({.name = "recording",
                        .open = std::bind_front(&ShellFeature::open_recording, this),
                        .admit = std::bind_front(&ShellFeature::admit, this, "id")});
@@ -51,9 +55,20 @@ class ShellFeature final : public Feature {
   }
 
   void open_shell(const ChannelRequest& request, SocketDone done) {
-    if (request.params["attach"].is_null()) return shells_.start(request, std::move(done));
+    if (!request.params["in"].is_null())
+      return done(fail(Errc::invalid_params,
+                       "in: this kind of channel starts only ordinary shells; open the kind shell.in"));
+    if (request.params["attach"].is_null()) return shells_.start(request, {}, std::move(done));
     const Result<std::string> id = read_shell_id(request.params, "attach");
     done(id ? shells_.attach(*id, request) : fail(id.error()));
+  }
+
+  void open_shell_in_service(const ChannelRequest& request, SocketDone done) {
+    const Value& service = request.params["in"];
+    if (!service.is_string() || service.as_string().empty() || request.params.size() != 1)
+      return done(fail(Errc::invalid_params,
+                       "in (--in): expected the name of a service, such as shop, and no other parameter"));
+    shells_.start(request, service.as_string(), std::move(done));
   }
 
   void open_recording(const ChannelRequest& request, SocketDone done) const {

@@ -16,12 +16,14 @@ namespace p2p {
 class ShellProcess {
  public:
   /// `term`: the value of TERM. If it is empty, the shell gets pipes, with one for both stdout and stderr.
+  /// Without `is_login`, it starts in this process's folder.
   [[nodiscard]] static Result<ShellProcess> start(const LoginUser& user, const std::string& term,
                                                   TerminalSize size, bool is_login = true);
 
   /// Not blocking; -1 once it is closed.
   [[nodiscard]] int input() const { return input_.get(); }
   [[nodiscard]] int output() const { return output_.get(); }
+  [[nodiscard]] bool has_terminal() const { return terminal_.get() >= 0; }
   /// Without a terminal, the shell then reads the end of its input.
   void close_input();
   void close_output() { output_.reset(); }

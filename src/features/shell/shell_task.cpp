@@ -1,5 +1,7 @@
 #include "shell/shell_task.hpp"
 
+#include <sys/stat.h>
+
 #include "shell/running_shell.hpp"
 
 namespace p2p {
@@ -29,9 +31,11 @@ Result<ShellProcess> start_shell(TaskContext& task, Recorder& recorder) {
   const Result<std::string> term = read_term((*hello)["term"]);
   if (!term) return fail(term.error());
   const TerminalSize size = read_terminal_size(*hello).value_or(TerminalSize{});
-  if (auto started = recorder.start(size, *term); !started)
+  const std::string title = task.service ? "shell --in " + task.service->name : "";
+  if (auto started = recorder.start(size, *term, title); !started)
     return fail(Errc::unavailable,
                 "no shell was started, because it cannot be recorded: " + started.error().message());
+  if (task.service) ::umask(task.command_umask);
   return ShellProcess::start(task.user, *term, size, !task.service);
 }
 
@@ -51,7 +55,8 @@ int serve_shell(TaskContext& task) {
                       .recorder = recorder,
                       .listener = std::move(task.descriptors[0]),
                       .signals = signals,
-                      .clock = task.clock});
+                      .clock = task.clock,
+                      .service = task.service ? &*task.service : nullptr});
   shell.run(std::move(task.channel));
   return 0;
 }

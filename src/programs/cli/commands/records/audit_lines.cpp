@@ -118,6 +118,8 @@ std::string text_of_shell(const Value& record) {
                                  cell_text(attached.is_null() ? parameters["id"] : attached));
   if (!attached.is_null()) text += " (attached again)";
   if (parameters["as"].is_string()) text += " (as " + cell_text(parameters["as"]) + ')';
+  const Value& service = parameters["in"].is_null() ? parameters["params"]["in"] : parameters["in"];
+  if (service.is_string()) text += " (in " + cell_text(service) + ')';
   return parameters["reason"].is_string() ? text + " (ended: " + cell_text(parameters["reason"]) + ')' : text;
 }
 

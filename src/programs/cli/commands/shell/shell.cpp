@@ -1,15 +1,28 @@
-// shell: a login shell on a node, or the recording of an earlier one.
+// shell: a login shell on a node, a shell in a service's environment, or the recording of an earlier one.
 #include <cstdlib>
 
+#include "base/log/log_line.hpp"
 #include "cli/commands/shell/replay.hpp"
 #include "cli/commands/shell/shell_client.hpp"
 #include "cli/connection/as_user.hpp"
+#include "cli/connection/in_service.hpp"
 #include "cli/connection/one_node.hpp"
 
 namespace p2p {
 namespace {
 
+constexpr const char* shell_example = "p2p_admin shell web-3 --as root";
+
 Result<void> check_shell_options(const Invocation& args) {
+  if (args.has("in") && (args.has("attach") || args.has("replay")))
+    return fail(Errc::invalid_params,
+                "--in cannot be combined with --attach or --replay, because it opens a new shell");
+  if (args.has("in") && args.has("as"))
+    return fail(Errc::invalid_params, "--in and --as exclude each other; give only one of them");
+  if (args.has("in") && args.text("in").empty())
+    return fail(Errc::invalid_params, "--in: expected the name of a service, such as shop");
+  if (!args.has("in") && !args.has("NODE"))
+    return fail(Errc::invalid_params, "shell: NODE is missing", Value{{"hint", shell_example}});
   if (args.has("replay") && (args.has("attach") || args.has("as")))
     return fail(Errc::invalid_params,
                 "--replay cannot be combined with --as or --attach, because it opens no shell");
@@ -23,20 +36,43 @@ std::string local_term() {
   return term == nullptr || *term == '\0' ? "dumb" : term;
 }
 
+Result<std::string> shell_node(const Invocation& args, CliContext& cli, P2PClient& client) {
+  if (args.has("NODE")) return one_live_node(client, args.text("NODE"));
+  const Result<std::string> chosen = ask_machine_with_service(client, args.text("in"));
+  if (!chosen) return fail(chosen.error());
+  cli.terminal.note("opening a shell on " + escape_control(*chosen) + '\n');
+  return one_live_node(client, *chosen);
+}
+
+ChannelAddress shell_address(const Invocation& args, const NodeSession& session, const std::string& node) {
+  if (args.has("in")) return {.node = node, .kind = "shell.in", .params = Value{{"in", args.text("in")}}};
+  if (!args.has("attach")) return {.node = node, .kind = "shell", .user = as_user(args, session)};
+  // A running shell keeps its account, whatever the context's default is now.
+  return {.node = node,
+          .kind = "shell",
+          .user = args.text("as"),
+          .params = Value{{"attach", args.text("attach")}}};
+}
+
 Result<int> run_shell(const Invocation& args, CliContext& cli, NodeSession& session) {
-  if (auto checked = check_shell_options(args); !checked) return fail(checked.error());
   P2PClient& client = session.client();
-  const Result<std::string> node = one_live_node(client, args.text("NODE"));
+  const Result<std::string> node = shell_node(args, cli, client);
   if (!node) return fail(node.error());
   if (args.has("replay")) return replay_shell(args, cli, client, *node);
-  // A running shell keeps its account, whatever the context's default is now.
-  ChannelAddress to{
-      .node = *node, .kind = "shell", .user = args.has("attach") ? args.text("as") : as_user(args, session)};
-  if (args.has("attach")) to.params.set("attach", args.text("attach"));
+  ChannelAddress to = shell_address(args, session, *node);
   const Result<ChannelAccess> access = client.channel_access(*node);
   Result<Channel> channel = access ? open_channel(*access, to) : fail(access.error());
+  if (!channel && args.has("in") && channel.error().code() == Errc::invalid_request)  // it lacks this kind
+    return fail(Errc::unavailable,
+                "--in: a node runs an earlier release, which lacks it: " + channel.error().message(),
+                Value{{"hint", "upgrade first with p2p_admin upgrade"}});
   if (!channel) return fail(channel.error());
   return ShellClient(cli, session, std::move(to), local_term()).run(*std::move(channel));
+}
+
+Result<int> check_and_run_shell(const Invocation& args, CliContext& cli) {
+  if (auto checked = check_shell_options(args); !checked) return fail(checked.error());
+  return connected<run_shell, false>(args, cli);
 }
 
 }  // namespace
@@ -45,12 +81,12 @@ Command shell_command() {
   return {
       .name = "shell",
       .purpose = "open a shell on a node, or replay an earlier one",
-      .run = &connected<run_shell, false>,
+      .run = &check_and_run_shell,
       .arguments = {{.name = "NODE",
-                     .purpose = "the id or host name of the node",
-                     .required = true,
+                     .purpose = "the id or host name of the node; optional with --in",
                      .value_kind = ValueKind::node}},
       .options = {as_option,
+                  in_option,
                   {"--attach", "ID", "take over a shell of yours that is still open"},
                   {"--replay", "ID", "play the recording of the shell with this id, which `audit` shows"},
                   {"--speed", "N", "with --replay: play N times as fast", "1"},
@@ -59,13 +95,15 @@ Command shell_command() {
                    .purpose = "with --replay: write the recording to a new .cast file instead; - is stdout",
                    .value_kind = ValueKind::file}},
       .option_sets = message_options | connection_options,
-      .examples = {"p2p_admin shell web-3 --as root",
+      .examples = {shell_example, "p2p_admin shell --in shop",
                    "p2p_admin shell web-3 --replay 5f1c9a0e7b3d2c48 --speed 4"},
       .description =
           "Opens a login shell. If the connection is lost, the shell keeps running and the command "
           "reconnects for "
           "up to 10 minutes. Type ~. at the beginning of a line to close it. Its output is recorded on the "
           "node.\n"
+          "With --in, the shell has a service's environment instead of a login, and that service's secrets "
+          "are masked.\n"
           "If stdin is not a terminal, the shell reads its commands from it, and all its output goes to "
           "stdout.\n"
           "Exits with the status of the shell, or with 255 if it was closed or lost. Requires the admin "

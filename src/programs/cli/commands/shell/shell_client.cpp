@@ -85,6 +85,7 @@ Result<void> ShellClient::take_welcome(const Value& welcome) {
   }
   id_ = welcome["id"].as_string();
   attachment_ = welcome["attachment"];
+  to_.kind = "shell";
   to_.params = Value{{"attach", id_}};
   stream_ = ShellStream(*position, *received);
   if (terminal_.is_raw())
