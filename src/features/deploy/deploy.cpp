@@ -13,6 +13,7 @@
 #include "deploy/maintenance/unhealthy_restarts.hpp"
 #include "deploy/placement/copy_scheduler.hpp"
 #include "deploy/placement/placement_lookup.hpp"
+#include "deploy/releases/local_releases.hpp"
 #include "deploy/rollouts/rollout_events.hpp"
 #include "deploy/rollouts/rollout_runner.hpp"
 #include "deploy/routes/deployment_reader.hpp"
@@ -231,6 +232,7 @@ class DeployFeature final : public Feature {
         fleet_(node, table_, keeper_, data_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
         local_(node, table_, fleet_, keeper_),
+        releases_(node, table_, keeper_, store, versions_.fetches()),
         rollouts_(node, table_, fleet_, keeper_, placements_, local_),
         scheduler_(node, table_, fleet_),
         reservations_(node, table_, fleet_, scheduler_),
@@ -262,6 +264,7 @@ class DeployFeature final : public Feature {
       rollouts_.tick();
     }
     data_ledger_.tick();
+    releases_.keep();
     if (!node_.leadership.other_coordinators().empty()) replicas_.keep(needed_packages(table_.snapshot()));
   }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
@@ -291,6 +294,7 @@ class DeployFeature final : public Feature {
     }
     data_.watch(table_.snapshot());
     local_.keep();
+    releases_.keep();
     drainer_.continue_drain();
     rollouts_.follow_closely();
     placements_.notify_listener();
@@ -315,6 +319,11 @@ class DeployFeature final : public Feature {
       node_.audit.record_own("service.install", service + " sha256:" + package);
     };
     hooks.also_needed = [this] { return needed_packages(table_.snapshot()); };
+    hooks.is_unread = [this](const std::string& service, const std::string& package) {
+      const Deployment* const deployment = table_.snapshot().find(service);
+      return deployment != nullptr && !deployment->programs.contains(package) &&
+             std::ranges::count(deployment->live_packages(), package) > 0;
+    };
     return hooks;
   }
 
@@ -329,6 +338,7 @@ class DeployFeature final : public Feature {
   FleetView fleet_;
   PlacementLookup placements_;
   LocalServices local_;
+  LocalReleases releases_;
   RolloutRunner rollouts_;
   CopyScheduler scheduler_;
   ReservationServer reservations_;

@@ -4,6 +4,7 @@
 #include "feature/feature.hpp"
 #include "feature/notification_sink.hpp"
 #include "feature/provided.hpp"
+#include "feature/release_tasks.hpp"
 #include "feature/variables.hpp"
 
 namespace p2p {
@@ -19,6 +20,7 @@ struct DeployContext : ClusterContext {
   ServiceActions& actions;
   const Provided<Variables>& vars;
   const Provided<NotificationSink>& notifications;
+  const Provided<ReleaseTasks>& release_tasks;
 };
 
 }  // namespace p2p

@@ -33,12 +33,13 @@ struct ProgramSettings {
   std::uint16_t relay = 0;                  ///< 0: none
   int endpoints_signal = 0;                 ///< 0: none
   std::vector<std::string> release{};       ///< runs once before a new version is rolled out; empty: none
+  std::chrono::milliseconds release_timeout = std::chrono::hours(1);
 
   [[nodiscard]] bool has_port() const noexcept { return auto_port || fixed_port != 0; }
   [[nodiscard]] bool operator==(const ProgramSettings&) const = default;
 };
 
-/// Replaces each `${NAME}` in an item of `run`, `check_command` or `env`. Values are not expanded again, and a
+/// Replaces each `${NAME}` in an item of `run`, `check_command`, `release` or `env`. Values are not expanded again, and a
 /// missing one is empty. `$${` gives `${`, and any other `$` stays. Appends every NAME to `names`.
 [[nodiscard]] inline std::string expand_variables(std::string_view text, const ProgramVariables& values,
                                                   std::vector<std::string>* names = nullptr) {

@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "archive/package.hpp"
 #include "base/files/transient_error.hpp"
 #include "base/threads/pool_job.hpp"
 #include "hosting/compiling/compile_error.hpp"
@@ -26,6 +27,12 @@ constexpr std::chrono::seconds pause_between_changes{2};
 // in case a file in the folder, such as a log, is written all the time
 constexpr std::chrono::seconds max_settle_delay{3};
 constexpr const char* unknown_settings = "?";  // so that the next version counts as changed
+
+bool skips_release(const ServiceSettings& settings, const std::filesystem::path& folder) {
+  std::error_code ignored;
+  return settings.process.program && !settings.process.program->release.empty() &&
+         !std::filesystem::exists(folder / deployed_mark, ignored);
+}
 
 }  // namespace
 
@@ -286,6 +293,13 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
   if (result.settings.hash != at->settings)
     for (const auto& warnings : {misplaced_settings(result.settings), untyped_var_warnings(result.settings)})
       for (const std::string& text : warnings) log_.warn("Hosting", "{}: {}", name, text);
+  if (result.settings.hash != at->settings &&
+      skips_release(result.settings, std::filesystem::path(settings_.services_dir) / name))
+    log_.warn(
+        "Hosting",
+        "{0}: program.release is not run for a folder that was put into services/ by hand; use `p2p_admin "
+        "deploy`, or run the command with `p2p_admin run --in {0}`",
+        name);
   switch (result.outcome) {
     case Outcome::disabled:
       stop_service(*at, "disabled by `enabled = false` in its service.toml");

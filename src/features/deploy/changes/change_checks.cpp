@@ -54,14 +54,18 @@ Result<void> check_copies_survive(const ClusterContext& self, const Copies& copi
 Result<void> check_program(const ClusterContext& self, const DeploymentTable& table, const Deployment& next,
                            const FleetNodes& nodes) {
   if (!next.programs.contains(next.rollout.package) || next.rollout.is_rolling_back) return {};
+  // An older writer would also begin the rollout without its release command.
+  const bool has_release = !next.programs.at(next.rollout.package).release.empty();
+  const int level = has_release ? release_command_level : programs_level;
   for (const FleetNode& node : nodes) {
     const bool may_write = self.leadership.is_networked()
                                ? std::ranges::count(self.leadership.coordinators(), node.id) > 0
                                : !node.is_off;
-    if (node.row.level() < programs_level && (may_write || next.rollout.find(node.id) != nullptr))
+    if (node.row.level() < level && (may_write || next.rollout.find(node.id) != nullptr))
       return fail(
           Error(Errc::conflict,
-                "service.toml: p2p_admin on " + node.id + " is too old for 'program'; nothing was changed")
+                fmt::format("service.toml: p2p_admin on {} is too old for '{}'; nothing was changed", node.id,
+                            has_release ? "program.release" : "program"))
               .with("hint", "upgrade all coordinators and the selected nodes; in local mode, all nodes"));
   }
   return check_relay_is_free(next, table);

@@ -16,6 +16,7 @@
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/plans/rollback_plan.hpp"
 #include "deploy/plans/update_gap.hpp"
+#include "deploy/releases/release_plan.hpp"
 #include "deploy/routes/deployment_page.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "hosting/settings/vars_toml.hpp"
@@ -295,6 +296,7 @@ std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& nex
   const Deployment* const current = table_.snapshot().find(next.service);
   std::vector<std::string> all;
   if (auto disabled = disabled_copies_warning(next, nodes)) all.push_back(*std::move(disabled));
+  if (auto waiting = release_warning(next, nodes)) all.push_back(*std::move(waiting));
   if (auto gap = gap_warning(current, next, claimed)) all.push_back(*std::move(gap));
   std::ranges::move(program_warnings(current, next, claimed), std::back_inserter(all));
   std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));

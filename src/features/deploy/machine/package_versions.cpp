@@ -5,6 +5,7 @@
 
 #include "base/files/transient_error.hpp"
 #include "base/threads/pool_job.hpp"
+#include "deploy/plans/new_settings.hpp"
 
 namespace p2p {
 namespace {
@@ -13,6 +14,15 @@ ServiceVersions::Restored without_value(ServiceVersions::Done done) {
   return [done = std::move(done)](const Result<bool>& changed) mutable {
     done(changed ? Result<void>() : fail(changed.error()));
   };
+}
+
+Result<void> check_needs_no_release(const PackageStore& store, const std::string& package) {
+  const Result<ArchiveFile> archive = store.load(package);
+  const std::optional<ProgramFacts> program = archive ? program_facts_in(*archive) : std::nullopt;
+  if (!program || program->release.empty()) return {};
+  return fail(Errc::conflict,
+              "program.release has not run, because the coordinator could not read the package when it was "
+              "deployed; upload the package first, upgrade all coordinators, and deploy again");
 }
 
 }  // namespace
@@ -78,8 +88,12 @@ void PackageVersions::run_next() {
   };
   Task task = std::move(tasks_.front());
   tasks_.pop_front();
-  auto work = [folders = folders_, store = store_, service = task.service, package = task.package,
+  const bool is_unread =
+      !task.package.empty() && hooks_.is_unread && hooks_.is_unread(task.service, task.package);
+  auto work = [folders = folders_, store = store_, service = task.service, package = task.package, is_unread,
                replace = task.replace, restore = task.restore, was_fetched = task.was_fetched] {
+    if (auto checked = is_unread ? check_needs_no_release(store, package) : Result<void>(); !checked)
+      return Outcome{fail(checked.error()), folders.installed()};
     Change change = package.empty() ? folders.remove(service)
                                     : folders.install(service, package, replace, store, restore);
     // A package that fits but cannot be unpacked would keep the disk full. Another node has it.

@@ -32,6 +32,9 @@ class PackageVersions final : public ServiceVersions {
     std::function<void(const std::string& service, const std::string& package)> changed;
     /// Packages that other nodes need, besides those that are installed here. May be null.
     std::function<std::vector<std::string>()> also_needed{};
+    /// Whether that version is deployed without facts about its program. It is then refused if it has a release command,
+    /// since that has not run. May be null.
+    std::function<bool(const std::string& service, const std::string& package)> is_unread{};
   };
 
   PackageVersions(Executor& loop, Log& log, ServiceFolders folders, PackageStore store,

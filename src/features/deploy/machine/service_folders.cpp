@@ -533,6 +533,19 @@ void ServiceFolders::discard_changed(const std::string& service) const {
   for (std::size_t i = max_previous; i < changed.size(); ++i) discard(changed[i].second);
 }
 
+Result<void> ServiceFolders::unpack_for_release(const std::string& service,
+                                                const ArchiveFile& archive) const {
+  remove_release_folder(service);
+  for (const fs::path& folder : {services_ / ".deploy", place("release"), release_folder(service)})
+    if (auto made = make_private_folder(folder); !made) return made;
+  return unpack_package(archive, release_folder(service));
+}
+
+void ServiceFolders::remove_release_folder(const std::string& service) const {
+  std::error_code ignored;  // the next release tries again
+  remove_tree(release_folder(service), ignored);
+}
+
 /// Deletes a folder. It is moved to `new` first, so that what a crash leaves of it is not taken for manual work.
 void ServiceFolders::discard(const fs::path& folder) const {
   std::error_code ignored;  // finish_interrupted tries again

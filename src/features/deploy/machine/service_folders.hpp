@@ -8,6 +8,7 @@
 //   services/.deploy/kept/NAME/edited-*  single files that a restore replaced; never deleted
 //   services/.deploy/adopted/NAME  stands for `.deployed` of a folder that people put there and deployed, which may not
 //                                  be writable; valid for that folder alone, by its inode
+//   services/.deploy/release/NAME  a version whose release command is running
 //   services/.deploy/lock          several nodes may share the services folder
 //
 // The services folder ignores names that begin with a dot.
@@ -56,6 +57,13 @@ class ServiceFolders {
   [[nodiscard]] Result<Change> install(const std::string& service, const std::string& package, bool replace,
                                        const PackageStore& store, bool restore = false) const;
   [[nodiscard]] Result<Change> remove(const std::string& service) const;
+
+  [[nodiscard]] std::filesystem::path release_folder(const std::string& service) const {
+    return place("release") / service;
+  }
+  /// Replaces the content of `release_folder`.
+  [[nodiscard]] Result<void> unpack_for_release(const std::string& service, const ArchiveFile& archive) const;
+  void remove_release_folder(const std::string& service) const;
 
   /// Completes or undoes what a crash has interrupted, as every change does too, and completes older marks.
   [[nodiscard]] Result<void> clean_up(const PackageStore& store) const;

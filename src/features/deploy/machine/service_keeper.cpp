@@ -256,6 +256,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.proxy_failure = loaded.proxy_failure;
   report.is_recovering = loaded.is_recovering;
   report.attempt = service.attempt;
+  report.release = service.release;
   const auto state = [&] {
     if (service.work == Work::installing) return ServiceState::fetching;
     if (service.work == Work::loading) return ServiceState::starting;
@@ -318,6 +319,11 @@ void ServiceKeeper::add_readiness(const Service& service, const Loaded& loaded, 
     report.readiness_detail = first_line(service.store_problem);
   else if (report.stated_readiness != Readiness::ready)
     report.readiness_detail = first_line(loaded.detail.empty() ? report.error : loaded.detail);
+}
+
+void ServiceKeeper::set_release(const std::string& name, std::optional<ReleaseRun> run) {
+  if (const auto found = services_.find(name); found != services_.end())
+    found->second.release = std::move(run);
 }
 
 void ServiceKeeper::set_store_problem(const std::string& name, const std::string& why) {

@@ -94,6 +94,8 @@ class ServiceKeeper final : public StoreProblems {
   /// False for a folder that was put there by hand.
   [[nodiscard]] bool has_installed(const std::string& name) const;
   [[nodiscard]] bool is_removing(const std::string& service) const;
+  /// For the reports about a service that `keep` has been given.
+  void set_release(const std::string& service, std::optional<ReleaseRun> run);
   void set_store_problem(const std::string& service, const std::string& why) override;
   void note_epoch_use(const std::string& service) override { epoch_users_.insert(service); }
 
@@ -123,6 +125,7 @@ class ServiceKeeper final : public StoreProblems {
     Instant healthy_since{}, unhealthy_since{};
     std::string complaint;
     std::string store_problem;
+    std::optional<ReleaseRun> release;
   };
 
   void follow_epoch(const Order& order, Service& service) const;

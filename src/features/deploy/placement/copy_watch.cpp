@@ -47,7 +47,7 @@ void add_holder(Deployment& deployment, const FleetNode& node) {
   if (deployment.before) follow_in_before(*deployment.before, node.id, &node);
   if (deployment.is_rolling() && !rollout.is_rolling_back && !rollout.is_canary &&
       rollout.find(node.id) == nullptr)
-    rollout.nodes.push_back({.id = node.id, .step = rollout.step});
+    rollout.nodes.push_back({.id = node.id, .step = std::max<std::size_t>(rollout.step, 1)});
 }
 
 bool is_being_stopped(const Deployment& deployment, const std::string& id) {

@@ -70,6 +70,10 @@ bool can_take_copy(const FleetNode& node) {
 }
 
 bool can_run(const FleetNode& node, const Deployment& deployment) {
+  const auto has_release = [](const ProgramFacts* program) { return !program->release.empty(); };
+  if (node.row.level() < release_command_level &&
+      std::ranges::any_of(deployment.live_programs(), has_release))
+    return false;
   if (deployment.has_short_failover()) return node.row.level() >= databases_level;
   return knows_copies(node) && (node.row.level() >= programs_level || deployment.live_programs().empty());
 }

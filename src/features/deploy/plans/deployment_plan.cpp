@@ -13,6 +13,7 @@
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/plans/plan_nodes.hpp"
 #include "deploy/plans/program_plan.hpp"
+#include "deploy/releases/release_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "fleet/broadcast.hpp"
@@ -289,6 +290,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());
   next = begin_rollout(current, std::move(next));
+  if (auto planned = plan_release(current, next, fleet); !planned) return fail(planned.error());
   if (!keeps_selection) next.note_choice(matching, is_claimable(request.select));
   remember_file(request, next);
   forget_unused_programs(next);
@@ -320,6 +322,7 @@ Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fle
   next.rollout = {.status = RolloutStatus::done, .removes = nodes_losing_service(current, next, fleet)};
   next.programs = current.programs;
   keep_data_record(current, next);
+  if (current.active_release() != nullptr) next.release = current.release;
   return next;
 }
 

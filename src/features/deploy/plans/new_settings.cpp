@@ -29,6 +29,7 @@ constexpr std::pair<std::string_view, int> new_setting_keys[] = {
     {"isolation=account", accounts_level},
     {"isolation=auto", accounts_level},
     {"program", programs_level},
+    {"program.release", release_command_level},
     {"nodejs", nodejs_level},
     {"vars.*.type", var_types_level},
     {"promote_late_calls", late_calls_level},

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "fleet/table_document.hpp"
@@ -17,6 +18,8 @@ struct ProgramFacts {
   bool stops_first = false;  ///< two versions cannot run side by side
   std::int64_t relay = 0, fixed_port = 0;
   std::chrono::milliseconds linger{}, longest_change{};  ///< see longest_program_change
+  std::string release{};                                 ///< its release command, for display; empty: none
+  std::chrono::milliseconds release_timeout{};
   UnknownMembers unknown{};
   static const DocumentType document;
 

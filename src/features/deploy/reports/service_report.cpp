@@ -37,6 +37,12 @@ std::optional<Readiness> readiness_in(const Value& name) {
                                         : static_cast<Readiness>(found - readiness_words.begin());
 }
 
+std::optional<ReleaseRun> release_run_in(const Value& value) {
+  if (value.is_null()) return std::nullopt;
+  Result<ReleaseRun> run = from_stored<ReleaseRun>(value);
+  return run ? std::optional(*std::move(run)) : std::nullopt;
+}
+
 /// The hash of a package, or nothing. It comes from another node, and is kept in the table of deployments.
 std::string package_in(const Value& value) {
   const auto hash = value.get<std::string>();
@@ -84,6 +90,7 @@ Value ServiceReport::to_value() const {
   if (ends_with_node) value.set("ends_with_node", true);
   if (!late_traffic.empty()) value.set("late_traffic", late_traffic);
   if (!proxy_failure.empty()) value.set("proxy_failure", proxy_failure);
+  if (release) value.set("release", to_stored(*release));
   if (is_program) value.set("program", true);
   if (is_recovering) value.set("recovering", true);
   if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
@@ -123,7 +130,8 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .is_program = value["program"].get<bool>(),
         .is_recovering = value["recovering"].get<bool>(),
         .late_traffic = value["late_traffic"].get<std::string>().substr(0, 500),
-        .proxy_failure = value["proxy_failure"].get<std::string>().substr(0, 500)};
+        .proxy_failure = value["proxy_failure"].get<std::string>().substr(0, 500),
+        .release = release_run_in(value["release"])};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

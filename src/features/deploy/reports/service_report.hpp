@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/result.hpp"
+#include "deploy/releases/release_run.hpp"
 #include "deploy/reports/readiness.hpp"
 
 namespace p2p {
@@ -60,6 +61,7 @@ struct ServiceReport {
   bool is_recovering = false;   ///< it is starting a version that has run there before, with a growing limit
   std::string late_traffic{};   ///< a warning about a version that was replaced since this deployment began
   std::string proxy_failure{};  ///< as in ProgramListings
+  std::optional<ReleaseRun> release{};  ///< that this node runs, until the table has its outcome
 
   /// For an earlier release, as far as its other members tell.
   [[nodiscard]] Readiness readiness() const;

@@ -132,7 +132,7 @@ bool changes_port(const Deployment& deployment, const std::string& from, const s
 ///  4. When they have, the rollout ends as `rolled_back`.
 bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now) {
   Rollout& rollout = deployment.rollout;
-  if (!deployment.is_rolling()) return false;
+  if (!deployment.is_rolling() || deployment.awaits_release()) return false;
   const std::string now_watched = fmt::format("{} {} {} {} {}", rollout.package, deployment.at, rollout.step,
                                               rollout.is_rolling_back, rollout.kept_steps);
   if (std::exchange(watched_, now_watched) != now_watched) {
@@ -273,6 +273,10 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
   if (std::ranges::any_of(rollout.nodes, needs_more_time)) since_ = now;
   const bool is_late = now - since_ > longest_return + deployment.extra_time();
   if (!is_late && is_step_returning(deployment, look)) return false;
+  // The next deployment would be refused while a cancelled release command is still stopping.
+  if (const ReleaseRun* const run = deployment.active_release();
+      !is_late && run != nullptr && look(run->node).has_report)
+    return false;
   if (rollout.kept_steps == 0) {
     end_rollout(deployment, RolloutStatus::rolled_back);
     return true;
@@ -335,6 +339,7 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
                    current->replace, current->by_labels, current->copies,  current->asked};
   if (current != nullptr) {
     next.epochs = current->epochs;
+    next.release = current->active_release() != nullptr ? current->release : std::nullopt;
     next.claimed_nodes = current->claimed_nodes;
     next.files = current->files;
     next.unknown = current->unknown;
@@ -354,7 +359,11 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
 }
 
 void stop_rollout(Deployment& deployment, std::string why) {
-  if (deployment.rollout.may_roll_back) return roll_back(deployment, std::move(why));
+  // Before the first step there is nothing to keep. But a rollback would also undo an earlier rollout that has stopped halfway,
+  // and a failed release command must change no copy.
+  const bool is_undone = deployment.awaits_release() ? nodes_with_abandoned_version(deployment).empty()
+                                                     : deployment.rollout.may_roll_back;
+  if (is_undone) return roll_back(deployment, std::move(why));
   deployment.rollout.removes.clear();
   deployment.rollout.error = std::move(why);
   end_rollout(deployment, RolloutStatus::failed);

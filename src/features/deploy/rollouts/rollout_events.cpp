@@ -39,6 +39,20 @@ FailedWork failed_rollout(const Deployment& deployment) {
           {{"kind", "deployment"}, {"service", deployment.service}, {"by", deployment.by}}};
 }
 
+AuditRecord release_end_record(const Deployment& deployment) {
+  const ReleaseRun& run = deployment.release.value();
+  AuditRecord record;
+  record.actor = run.by;
+  record.action = "deploy.release";
+  record.object = deployment.service + '@' + run.package;
+  record.outcome = run.status == ReleaseRun::Status::failed ? "failed" : "unknown";
+  if (run.status == ReleaseRun::Status::done) record.outcome = "ok";
+  Value params{{"node", run.node}, {"command", run.command}};
+  if (!run.error.empty()) params.set("error", run.error);
+  record.set_params(params, true);
+  return record;
+}
+
 AuditRecord rollout_end_record(const Deployment& deployment) {
   const Rollout& rollout = deployment.rollout;
   AuditRecord record;

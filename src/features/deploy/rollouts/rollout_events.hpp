@@ -17,5 +17,7 @@ void announce_rollout(const DeployContext& node, const Deployment* old, const De
 
 /// The audit record deploy.end, which the leader writes.
 [[nodiscard]] AuditRecord rollout_end_record(const Deployment& deployment);
+/// The audit record deploy.release, for a deployment whose release command has ended.
+[[nodiscard]] AuditRecord release_end_record(const Deployment& deployment);
 
 }  // namespace p2p

@@ -11,6 +11,20 @@ namespace {
 
 constexpr std::chrono::milliseconds rollout_report_age{700};
 
+bool needs_the_writer(const Deployment& deployment) {
+  return deployment.is_rolling() || deployment.active_release() != nullptr;
+}
+
+/// A decision about a release command holds only for the state that it was made from:
+///
+///  1. The writer commits that the command starts on web-1, and does not learn whether the commit has taken effect.
+///  2. web-1 seems to be off, so the writer chooses web-2.
+///  3. The first commit has taken effect after all. The second one must not replace it, or both machines would run it.
+bool has_same_release(const Deployment& one, const Deployment& other) {
+  if (!one.release || !other.release) return !one.release && !other.release;
+  return one.release->status == other.release->status && one.release->node == other.release->node;
+}
+
 }  // namespace
 
 void RolloutRunner::tick() {
@@ -41,9 +55,10 @@ void RolloutRunner::follow_closely() {
 }
 
 void RolloutRunner::run_rollouts(std::chrono::milliseconds fresh) {
-  if (is_asking_ || !std::ranges::any_of(table_.snapshot().deployments, &Deployment::is_rolling)) return;
+  if (is_asking_ || !std::ranges::any_of(table_.snapshot().deployments, &needs_the_writer)) return;
   if (!node_.leadership.is_leader()) {
     watches_.clear();  // should this node lead again, it watches the nodes' health anew
+    releases_.clear();
     if (const ControlStore& store = node_.leadership.store(); store.is_shared())
       table_.set_stalled(
           store.is_down()
@@ -53,6 +68,9 @@ void RolloutRunner::run_rollouts(std::chrono::milliseconds fresh) {
   }
   std::vector<std::string> nodes;
   for (const Deployment& deployment : table_.snapshot().deployments) {
+    if (const ReleaseRun* const run = deployment.active_release();
+        run != nullptr && run->node != node_.facts.node_id)
+      nodes.push_back(run->node);
     if (!deployment.is_rolling()) continue;
     const Rollout& rollout = deployment.rollout;
     for (const RolloutNode& node : rollout.nodes)
@@ -82,10 +100,22 @@ void RolloutRunner::advance_rollouts() {
     const bool is_revoked = deployment.is_rolling() && !deployment.rollout.is_rolling_back &&
                             node_.peers.revocations().is_revoked(deployment.credential);
     if (is_revoked) stop_rollout(deployment, "the access of " + deployment.by + " was revoked");
-    if (is_revoked || watches_[deployment.service].advance(deployment, look, now))
+    if (is_revoked || advance_release(deployment, now) ||
+        watches_[deployment.service].advance(deployment, look, now))
       changed.push_back(std::move(deployment));
   }
   save(changed);
+}
+
+bool RolloutRunner::advance_release(Deployment& deployment, Instant now) {
+  const ReleaseRun* const run = deployment.active_release();
+  if (run == nullptr) {
+    releases_.erase(deployment.service);
+    return false;
+  }
+  const bool is_forgotten = node_.peers.machines()->find(run->node) == nullptr;
+  const auto look = [&](const std::string& node) { return progress_of(node, deployment.service); };
+  return releases_[deployment.service].advance(deployment, look, is_forgotten, now);
 }
 
 /// A trial may last for months, so it waits for no report, and judges those that the previous tick has asked for.
@@ -110,9 +140,15 @@ void RolloutRunner::advance_trials() {
 void RolloutRunner::save(const std::vector<Deployment>& changed) {
   if (changed.empty()) return;
   const DeploymentTable before = table_.snapshot();
+  // A release command may end after its rollout, whose own end is known by then.
+  const auto was_open = [&before](const Deployment& deployment) {
+    const Deployment& old = *before.find(deployment.service);
+    return old.is_rolling() || old.rollout.is_on_trial;
+  };
   // Before the save, so that neither a crash nor a full disk hides it. `notify` retries its own write.
   for (const Deployment& deployment : changed)
-    if (!deployment.rollout.error.empty() && !before.find(deployment.service)->rollout.is_rolling_back)
+    if (was_open(deployment) && !deployment.rollout.error.empty() &&
+        !before.find(deployment.service)->rollout.is_rolling_back)
       (void)node_.notifications->report(failed_rollout(deployment));
   const auto ends = std::make_shared<std::vector<AuditRecord>>();
   const auto edit = [&](DeploymentTable& table) -> Result<void> {
@@ -120,10 +156,15 @@ void RolloutRunner::save(const std::vector<Deployment>& changed) {
       Deployment* const known = table.find(deployment.service);
       // An administrator may have changed it meanwhile.
       if (known == nullptr || known->at != deployment.at) continue;
+      if (!has_same_release(*known, *before.find(deployment.service))) continue;
       const bool has_passed_trial = known->rollout.is_on_trial && deployment.rollout.error.empty();
+      const bool had_release = known->active_release() != nullptr;
       if (known->rollout.is_rolling_back == before.find(deployment.service)->rollout.is_rolling_back)
         *known = deployment;
-      if (!known->is_rolling() && !has_passed_trial) ends->push_back(rollout_end_record(*known));
+      if (had_release && known->release && !known->release->is_active())
+        ends->push_back(release_end_record(*known));
+      if (was_open(deployment) && !known->is_rolling() && !has_passed_trial)
+        ends->push_back(rollout_end_record(*known));
     }
     return {};
   };

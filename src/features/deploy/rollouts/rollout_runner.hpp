@@ -1,5 +1,6 @@
 // RolloutRunner: drives the running rollouts on the leader. It asks the nodes of the current step for their reports, lets
-// RolloutWatch decide, and saves the result. It does the same for versions on trial, with TrialWatch.
+// RolloutWatch decide, and saves the result. It does the same for versions on trial, with TrialWatch,
+// and for release commands, with ReleaseWatch.
 // On every node, it also applies the table more often while a program is rolled out.
 //
 // Threads:  the main loop.
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "deploy/machine/local_services.hpp"
+#include "deploy/releases/release_watch.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/rollouts/trial_watch.hpp"
 #include "feature/placements.hpp"
@@ -39,6 +41,7 @@ class RolloutRunner {
   /// A report that is younger than `fresh` is not asked for again.
   void run_rollouts(std::chrono::milliseconds fresh);
   void advance_rollouts();
+  [[nodiscard]] bool advance_release(Deployment& deployment, Instant now);
   void advance_trials();
   /// Saves them as one version of the table, and makes failures and ends known.
   void save(const std::vector<Deployment>& changed);
@@ -51,10 +54,11 @@ class RolloutRunner {
   const ServiceKeeper& keeper_;
   const Placements& placements_;
   LocalServices& local_;
-  std::map<std::string, RolloutWatch> watches_;  // by service
-  std::map<std::string, TrialWatch> trials_;     // by service
-  bool is_asking_ = false;                       // reports have been requested, and have not been judged yet
-  bool is_following_ = false;                    // the timer of `follow_closely` is set
+  std::map<std::string, RolloutWatch> watches_;   // by service
+  std::map<std::string, ReleaseWatch> releases_;  // by service
+  std::map<std::string, TrialWatch> trials_;      // by service
+  bool is_asking_ = false;                        // reports have been requested, and have not been judged yet
+  bool is_following_ = false;                     // the timer of `follow_closely` is set
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -9,6 +9,7 @@
 
 #include "deploy/placement/placement.hpp"
 #include "deploy/plans/program_plan.hpp"
+#include "deploy/releases/release_watch.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/table/deployment_definition.hpp"
 
@@ -134,6 +135,16 @@ std::vector<DeployedNode> node_pages(Deployment view, const FleetNodes& fleet) {
   return nodes;
 }
 
+/// The table gets the output only at the end, so until then it comes from the machine's report.
+std::optional<ReleaseRun> release_page(const Deployment& deployment, const FleetNodes& fleet) {
+  std::optional<ReleaseRun> run = deployment.release;
+  const FleetNode* const node = run && run->is_active() ? find_node(fleet, run->node) : nullptr;
+  const ServiceReport* const report = node != nullptr ? node->report(deployment.service) : nullptr;
+  if (const ReleaseRun* const live = report != nullptr ? reported_release(*report, *run) : nullptr)
+    run->take_output_of(*live);
+  return run;
+}
+
 std::size_t running_copies(const Deployment& deployment, const FleetNodes& fleet) {
   return static_cast<std::size_t>(std::ranges::count_if(deployment.select.nodes, [&](const std::string& id) {
     const FleetNode* const node = find_node(fleet, id);
@@ -227,6 +238,7 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
           .rollout = {.rollout = deployment.rollout,
                       .error = text_or_null(deployment.rollout.error),
                       .stalled = deployment.is_rolling() ? text_or_null(stalled) : std::nullopt},
+          .release = release_page(deployment, fleet),
           .nodes = node_pages(indexed, fleet),
           .proxy_problems = proxy_problems(deployment, fleet),
           .definition = deployment_definition(deployment),

@@ -8,7 +8,7 @@ namespace p2p {
 constexpr std::array rollout_page_fields{
     field<&RolloutPage::rollout, &Rollout::status>("status").one_of(rollout_statuses),
     field<&RolloutPage::rollout, &Rollout::package>("package"),
-    field<&RolloutPage::rollout, &Rollout::step>("step"),
+    field<&RolloutPage::rollout, &Rollout::step>("step", "0 until a release command has succeeded"),
     field<&RolloutPage::rollout, &Rollout::steps>("steps"),
     field<&RolloutPage::error>("error"),
     field<&RolloutPage::rollout, &Rollout::is_rolling_back>("rolling_back"),
@@ -99,6 +99,9 @@ constexpr std::array deployment_page_fields{
     field<&DeploymentPage::by>("by"),
     field<&DeploymentPage::at>("at"),
     field<&DeploymentPage::rollout>("rollout"),
+    field<&DeploymentPage::release>(
+        "release", "The release command of this rollout, or of an earlier one if it may still be running")
+        .omit_empty(),
     field<&DeploymentPage::nodes>("nodes"),
     field<&DeploymentPage::proxy_problems>(
         "proxy_problems",

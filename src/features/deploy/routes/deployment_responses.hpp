@@ -62,6 +62,7 @@ struct DeploymentPage {
   bool can_roll_back = false;
   std::string by{}, at{};
   RolloutPage rollout{};
+  std::optional<ReleaseRun> release{};
   std::vector<DeployedNode> nodes{};
   std::vector<std::string> proxy_problems{};
   Value definition{};

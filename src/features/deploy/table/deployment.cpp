@@ -115,7 +115,7 @@ void Deployment::note_choice(const std::vector<std::string>& ids, bool is_claime
     named.insert(by.nodes.begin(), by.nodes.end());
   };
   add_names(*this);
-  for (const Release& release : history) add_names(release);
+  for (const Release& earlier : history) add_names(earlier);
   for (const auto& [id, version] : canaries) named.insert(id);
   if (before) {
     add_names(*before);
@@ -213,7 +213,7 @@ Result<void> DeploymentTable::add(Deployment deployment) {
   if (deployments.size() >= max_deployments) {
     auto oldest = deployments.end();
     for (auto each = deployments.begin(); each != deployments.end(); ++each)
-      if (each->package.empty() && !each->is_rolling() &&
+      if (each->package.empty() && !each->is_rolling() && each->active_release() == nullptr &&
           (oldest == deployments.end() || each->at < oldest->at))
         oldest = each;
     if (oldest == deployments.end())
@@ -293,6 +293,11 @@ Wanted wanted_on(const Deployment& deployment, const NodeRow& node, const NodeRo
   if (deployment.copies) {
     const auto is_placed = [&](const NodeRow& row) { return deployment.is_placed_on(row); };
     if (!is_placed(node) && std::ranges::none_of(neighbours, is_placed)) return {Wanted::Kind::nothing, {}};
+    // A release command may take long, so a replacement gets the previous version meanwhile.
+    if (const RolloutNode* const part = deployment.awaits_release() ? rollout.find(node.id) : nullptr;
+        part != nullptr && part->before.empty() && deployment.before &&
+        deployment.before->select.matches(node) && !deployment.before->canaries.contains(node.id))
+      return {Wanted::Kind::package, deployment.before->package};
     // A replacement does not get the version of a canary, or of a rollout that has failed.
     if (is_partial && rollout.find(node.id) == nullptr && deployment.select.matches(node) &&
         !deployment.canaries.contains(node.id))

@@ -18,6 +18,7 @@
 #include "base/result.hpp"
 #include "bridge/node_selector.hpp"
 #include "deploy/plans/program_facts.hpp"
+#include "deploy/releases/release_run.hpp"
 #include "fleet/table_document.hpp"
 #include "model/batch.hpp"
 #include "model/failover.hpp"
@@ -50,7 +51,7 @@ struct RolloutNode {
 struct Rollout {
   RolloutStatus status = RolloutStatus::running;
   std::string package{};            ///< the version that is rolled out
-  std::size_t step = 0, steps = 0;  ///< the running one, from 1 on
+  std::size_t step = 0, steps = 0;  ///< the running one, from 1 on; 0 until a release command has succeeded
   std::size_t max_failures = 0;     ///< the rollout stops when more nodes have failed
   std::chrono::milliseconds healthy_for{10'000};
   bool may_roll_back = true;
@@ -163,6 +164,7 @@ struct Deployment {
   std::optional<std::chrono::milliseconds> earlier_failover{};  ///< see FailoverWatch
   /// Sorted ids that are stored as names or canaries, but were chosen by what the machines said about themselves.
   std::vector<std::string> claimed_nodes{};
+  std::optional<ReleaseRun> release{};  ///< of this rollout, or of an earlier one if it may still be running
   std::vector<std::string> stop_first_packages{};  ///< those with reload = "stop-first"
   std::vector<std::string> stateful_packages{};    ///< those with stateful = true
   /// Sorted ids of the nodes on which it has or had data, also those that are off or hold no copy. See data_record.hpp.
@@ -195,6 +197,14 @@ struct Deployment {
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
   /// The file that was packed as the service.toml of `package`; empty if it is that file itself.
   [[nodiscard]] std::string file() const { return files.contains(package) ? files.at(package) : ""; }
+  /// Whether the rollout waits for its release command, and so has reached no node yet.
+  [[nodiscard]] bool awaits_release() const noexcept {
+    return is_rolling() && !rollout.is_rolling_back && rollout.step == 0 && release;
+  }
+  /// Null unless a release command is about to start, or may be running.
+  [[nodiscard]] const ReleaseRun* active_release() const noexcept {
+    return release && release->is_active() ? &*release : nullptr;
+  }
   /// Whether a folder that was put on this node by hand may be replaced.
   [[nodiscard]] bool may_replace(std::string_view node) const;
   /// The other packages of `history`, the last one first.

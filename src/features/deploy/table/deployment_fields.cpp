@@ -142,6 +142,7 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::programs>("programs").omit_empty(), field<&Deployment::service>("service").required(),
     field<&Deployment::files>("files").omit_empty(), field<&Deployment::replace_on>("replace_on"),
     field<&Deployment::by>("by"), field<&Deployment::at>("at"),
+    field<&Deployment::release>("release").omit_empty().null_is_absent(),
     field<&Deployment::earlier_failover>("earlier_failover_ms").omit_empty(),
     field<&Deployment::claimed_nodes>("claimed_nodes").omit_empty(),
     field<&Deployment::stop_first_packages>("stop_first").omit_empty(),

@@ -132,7 +132,8 @@ Result<std::vector<UniqueFd>> CommandTasks::descriptors_for(
   return all;
 }
 
-void CommandTasks::start(const system_service::DetachedOrder& order, Reply done) {
+void CommandTasks::start(const system_service::DetachedOrder& order, Reply done,
+                         const std::string& other_version) {
   auto finish = [path = socket_of(order.job), done = std::move(done)](const Result<UniqueFd>& started) {
     if (started) return done(Value());
     (void)::unlink(path.c_str());
@@ -141,7 +142,7 @@ void CommandTasks::start(const system_service::DetachedOrder& order, Reply done)
   Result<std::vector<UniqueFd>> descriptors = descriptors_for(order);
   if (!descriptors) return finish(fail(descriptors.error()));
   std::optional<TaskService> service;
-  if (!order.service.empty()) service = TaskService{.name = order.service};
+  if (!order.service.empty()) service = TaskService{.name = order.service, .other_version = other_version};
   // After a downgrade, the installed program refuses the kind `masked`, whereas it would ignore `secrets`.
   channels_.start_task(
       {.kind = order.secrets.empty() && !service ? "command" : "masked",

@@ -31,13 +31,14 @@ struct FeatureWiring {
   Provided<NodeDrain> drain;
   Provided<StoreProblems> store_problems;
   Provided<JobSubmitter> jobs;
+  Provided<ReleaseTasks> release_tasks;
   Provided<NotificationSink> notifications;
 
   AccessContext for_access{node, vars, placements, maintenance, jobs};
   ControlContext for_control{node, inventory, maintenance, drain};
-  DeployContext for_deploy{cluster,       node.config, node.view,
-                           node.services, node.health, node.services_folder,
-                           node.actions,  vars,        notifications};
+  DeployContext for_deploy{cluster,       node.config,          node.view,    node.services,
+                           node.health,   node.services_folder, node.actions, vars,
+                           notifications, release_tasks};
   EndpointsContext for_endpoints{node, placements};
   HubsContext for_hubs{node, vars, maintenance};
   JobsContext for_jobs{node, inventory, vars, fact_source, placements, maintenance, drain, notifications};

@@ -14,6 +14,7 @@
 #include "hosting/libraries/builtin_instance.hpp"
 #include "hubs/hubs_feature.hpp"
 #include "jobs/jobs_feature.hpp"
+#include "jobs/machine/release_feature.hpp"
 #include "leases/leases_feature.hpp"
 #include "model/machine_credential.hpp"
 #include "node/boot_warning.hpp"
@@ -87,6 +88,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return install_records(*context, loop, retired); },
       [&] { return provide(wiring->vars, install_vars(wiring->for_vars)); },
       [&] { return provide(wiring->jobs, install_jobs(wiring->for_jobs, node_methods)); },
+      [&] { return provide(wiring->release_tasks, install_release_tasks(*context)); },
       [&] { return install_gateway(*context); },
       [&] { return install_files(*context, loop); },
       [&] { return install_shell(*context); },

@@ -101,6 +101,11 @@ int program_signal(TomlReader& reader, const TomlNode& node, const std::string& 
 
 constexpr TomlReader::Key<ProgramSettings> program_keys[] = {
     {"run", [](auto& r, auto& n, auto& p, auto& s) { s.run = program_command(r, n, p); }},
+    {"release", [](auto& r, auto& n, auto& p, auto& s) { s.release = program_command(r, n, p); }},
+    {"release_timeout",
+     [](auto& r, auto& n, auto& p, auto& s) {
+       s.release_timeout = std::chrono::ceil<std::chrono::milliseconds>(r.time(n, p, 1s, 24h));
+     }},
     {"port", &program_port},
     {"check", &program_check},
     {"env", &program_env},
@@ -182,6 +187,7 @@ void check_program_variables(TomlReader& reader, const TomlNode& file, const Ser
   };
   for (const std::string& text : program.run) check(text, *table.find("run"), "program.run");
   for (const std::string& text : program.check_command) check(text, *table.find("check"), "program.check");
+  for (const std::string& text : program.release) check(text, *table.find("release"), "program.release");
   for (const auto& [key, text] : program.env) {
     const TomlNode& node = *table.find("env")->find(key);
     check(text, node, "program.env." + key);
@@ -239,6 +245,10 @@ void complete_program(TomlReader& reader, const TomlNode& file, ServiceSettings&
   if (!program.has_port() && program.relay != 0)
     reader.add_error(table.find("relay")->value_position,
                      "program.relay: the program has no port to relay to; add `port`");
+  if (const TomlNode* const limit = table.find("release_timeout");
+      limit != nullptr && program.release.empty())
+    reader.add_error(limit->key_position,
+                     "program.release_timeout: the program has no release command; add `release`");
   check_program_variables(reader, file, settings, program);
   settings.reload = program.auto_port && !settings.exclusive ? ReloadMode::overlap : ReloadMode::stop_first;
 }

@@ -369,6 +369,8 @@ class DeploymentPlanner {
       for (const std::string& warning : future_warnings(*preview)) warn(warning);
       if (const Value& shortfall = (*preview)["copies"]["shortfall"]; shortfall.is_string())
         warn(shortfall.as_string());
+      if (const std::string release = release_plan_text(*preview); !release.empty())
+        warn("its release command " + release);
       leaving = removed_nodes(*preview);
       std::ranges::sort(leaving);
       return {};

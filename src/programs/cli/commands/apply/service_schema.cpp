@@ -61,6 +61,9 @@ Value program() {
   const Value command = texts("A program and its arguments, without a shell").set("minItems", 1);
   return table("Runs an ordinary program",
                {{"run", command},
+                {"release",
+                 texts("A command that runs once before a new version is rolled out").set("minItems", 1)},
+                {"release_timeout", duration("The time limit of the release command")},
                 {"port", either("Its port", choice({"auto"}, "A free port for each version"),
                                 number(1, 65535, "A fixed port"))},
                 {"check", either("Its health check", text("An HTTP path").set("pattern", "^/"), command)},

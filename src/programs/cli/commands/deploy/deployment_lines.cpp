@@ -142,6 +142,8 @@ std::string plan_text(const Value& deployment) {
   if (const std::chrono::milliseconds time(number_at(deployment["copies"], "failover_ms"));
       time.count() > 0 && time < default_failover)
     text += "failover: " + text_of_duration(time) + '\n';
+  if (const std::string release = release_plan_text(deployment); !release.empty())
+    text += "release  " + release + '\n';
   text += batches_text(deployment);
   const auto edited = nodes_where(
       deployment, [](const Value& node) { return number_at(node, "step") > 0 && node["edits"].is_string(); });
@@ -244,6 +246,8 @@ std::string not_returned_text(const Value& deployment) {
 }
 
 std::string rolled_back_text(const Value& deployment) {
+  if (deployment["release"].is_object() && number_at(deployment["rollout"], "step") == 0)
+    return "the deployment is undone; no copy has changed\n";
   const auto returned =
       nodes_where(deployment, [](const Value& node) { return node["state"] == Value("rolled_back"); });
   const auto on_package = nodes_where(deployment, [&](const Value& node) {
@@ -440,11 +444,12 @@ std::string DeploymentLines::update(const Value& deployment) {
   const bool has_ended = !is_rolling(deployment);
   std::string text;
   if (!std::exchange(has_begun_, true) && plan_text(deployment) != plan_) text += plan_text(deployment);
+  text += release_.update(deployment);
   const std::int64_t complete = has_ended && !is_stopped ? steps : step - 1;
   for (; shown_steps_ < complete; ++shown_steps_)
     if (is_step_of_rollout(deployment, shown_steps_ + 1))
       text += step_text(deployment, shown_steps_ + 1, false);
-  if (!is_stopped && !has_ended && explained_step_ != step) {
+  if (!is_stopped && !has_ended && step > 0 && explained_step_ != step) {
     const std::string line = not_ready_line(deployment, step);
     if (!line.empty()) explained_step_ = step;
     text += line;
@@ -470,6 +475,7 @@ std::string DeploymentLines::progress(const Value& deployment) {
   if (!is_rolling(deployment)) return {};
   const Value& rollout = deployment["rollout"];
   if (rollout["rolling_back"] == Value(true)) return "rolling back";
+  if (number_at(rollout, "step") == 0) return "release on " + cell_text(deployment["release"]["node_id"]);
   const Step step = read_step(deployment, number_at(rollout, "step"));
   return fmt::format("step {} of {}  {} of {} running", number_at(rollout, "step"),
                      number_at(rollout, "steps"), step.running, step.total);

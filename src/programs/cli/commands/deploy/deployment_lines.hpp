@@ -15,6 +15,8 @@
 
 #include <p2p/value.hpp>
 
+#include "cli/commands/deploy/release_lines.hpp"
+
 namespace p2p {
 
 class DeploymentLines {
@@ -29,6 +31,7 @@ class DeploymentLines {
  private:
   std::int64_t explained_step_ = 0;  // the last step whose delay was explained
   std::string plan_;
+  ReleaseLines release_;
   bool is_undo_ = false;  // the plan undoes a rollout, whose own failure is no news
   bool has_begun_ = false, has_stopped_ = false, has_ended_ = false;
   std::int64_t shown_steps_ = 0;

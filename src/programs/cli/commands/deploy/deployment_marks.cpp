@@ -61,7 +61,7 @@ std::string deployment_notes(const Value& deployment) {
   for (const std::string& problem : listed_names(deployment["proxy_problems"])) text += problem + '\n';
   for (const auto& [note, nodes] : notes)
     text += fmt::format("{} on {}: {}\n", service, fmt::join(nodes, ", "), note);
-  return text + trial_line(deployment) + uncovered_note(deployment);
+  return text + release_notes(deployment) + trial_line(deployment) + uncovered_note(deployment);
 }
 
 Value deployment_list_row(Value deployment) {

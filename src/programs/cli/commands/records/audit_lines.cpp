@@ -257,8 +257,9 @@ std::string text_without_changes(const Value& record) {
     const std::string count = object.substr(at + 1);
     return fmt::format("broadcast {} on {} {}", method, count, count == "1" ? "node" : "nodes");
   }
-  const Value& reason = record["params"][action == "deploy.end" ? "error" : "reason"];
-  const bool has_reason = (action == "deploy.end" || action == "audit.acknowledge") && reason.is_string();
+  const bool is_outcome = action == "deploy.end" || action == "deploy.release";
+  const Value& reason = record["params"][is_outcome ? "error" : "reason"];
+  const bool has_reason = (is_outcome || action == "audit.acknowledge") && reason.is_string();
   const std::string why = has_reason ? ": " + cell_text(reason) : "";
   return object.empty() || object == "-" ? action : action + ' ' + with_short_hashes(object) + why;
 }

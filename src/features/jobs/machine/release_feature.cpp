@@ -1,0 +1,79 @@
+#include "jobs/machine/release_feature.hpp"
+
+#include <p2p/detail/attachment.hpp>
+
+#include "framework/program_settings.hpp"
+#include "jobs/machine/command_tasks.hpp"
+#include "jobs/planning/job_request.hpp"
+
+namespace p2p {
+namespace {
+
+ReleaseTasks::Output release_output_in(const Value& item, std::uint64_t after) {
+  ReleaseTasks::Output output{.text = text_in(item[detail::attachment_member]),
+                              .next = unsigned_in(item["next"])};
+  output.follows_gap = output.next > after + output.text.size();
+  if (const Value& ended = item["ended"]; ended.is_object())
+    output.ended = ended["status"] == Value("done") ? "" : failure_of_step(ended);
+  return output;
+}
+
+class ReleaseFeature final : public Feature, public ReleaseTasks {
+ public:
+  explicit ReleaseFeature(NodeContext& node)
+      : tasks_(node.loop, node.channels, node.state, node.home + "/release-tasks") {}
+
+  void tick() override { tasks_.tick(); }
+
+  [[nodiscard]] bool knows(const std::string& id) const override { return tasks_.knows(id); }
+  void start(const Order& order, std::function<void(Result<void>)> done) override {
+    tasks_.start(
+        {.job = order.id,
+         .command = shell_line_of_program(order.command),
+         .working_dir = "",
+         .timeout_ms = order.timeout.count(),
+         .service = order.service},
+        [done = std::move(done)](const Result<Value>& started) {
+          done(started ? Result<void>() : fail(started.error()));
+        },
+        order.folder);
+  }
+  void read(const std::string& id, std::uint64_t after, std::function<void(Result<Output>)> done) override {
+    constexpr std::size_t bytes_per_read = std::size_t{256} << 10;
+    tasks_.read(id, after, bytes_per_read, [after, done = std::move(done)](const Result<Value>& item) {
+      if (!item) return done(fail(item.error()));
+      done(release_output_in(*item, after));
+    });
+  }
+  void stop(const std::string& id) override {
+    tasks_.stop(id, [](const Result<Value>&) {});  // the caller repeats it until the command has ended
+  }
+  void dismiss(const std::string& id) override { tasks_.release(id); }
+
+ private:
+  CommandTasks tasks_;
+};
+
+}  // namespace
+
+std::string shell_line_of_program(const std::vector<std::string>& command) {
+  std::string line = "exec";
+  for (const std::string& item : command) {
+    std::string quoted;
+    for (const char each : item) quoted += each == '\'' ? std::string(R"('\'')") : std::string(1, each);
+    std::vector<std::string> names;
+    (void)expand_variables(item, {}, &names);
+    ProgramVariables references;
+    for (const std::string& name : names) references[name] = "'\"${" + name + "}\"'";
+    line += " '" + expand_variables(quoted, references) + '\'';
+  }
+  return line;
+}
+
+Providing<ReleaseTasks> install_release_tasks(NodeContext& node) {
+  auto feature = std::make_unique<ReleaseFeature>(node);
+  ReleaseTasks& provided = *feature;
+  return {provided, std::move(feature)};
+}
+
+}  // namespace p2p
