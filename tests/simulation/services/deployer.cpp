@@ -136,6 +136,8 @@ void Deployer::take_response(Change& change, const Result<DeploymentPage>& respo
   world_.history.note(fmt::format("> {}: {}", workload.name, response.error().message()));
   if (response.error().detail()["reason"] == Value("by_hand"))
     world_.history.fail("nobody has installed a service manually, but: " + response.error().message());
+  if (response.error().detail()["reason"] == Value("release_running"))
+    world_.history.count("a deployment was refused while a release command ran");
   change.next_look = world_.now() + 10s;  // it may take effect even so
 }
 
@@ -222,6 +224,10 @@ void Deployer::check_success(const Change& change, const DeploymentPage& page) {
 
 void Deployer::check_failure(const Change& change, const DeploymentPage& page) {
   world_.history.count("a rollout was rolled back");
+  const auto has_failed = [&](const ReleaseCommand& command) {
+    return command.service == workload.name && command.version == change.version.number && command.fails;
+  };
+  if (std::ranges::any_of(world_.releases, has_failed)) return;
   if (!change.version.is_bad() && !world_.had_trouble_since(change.began - 60s) &&
       !world_.cluster.has_random_faults())
     world_.history.fail(fmt::format("the rollout of {} {} has failed without a reason: {}", workload.name,

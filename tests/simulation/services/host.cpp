@@ -40,8 +40,8 @@ Host::Host(World& world, Node& its_node)
       loader_(world, node, services_, config_.services_dir),
       actions_(node.loop, services_, loader_),
       for_vars_{node.context, services_, health_, loader_, notifications_},
-      for_deploy_{node.context, config_,  view_,      services_,     health_,
-                  loader_,      actions_, variables_, notifications_},
+      for_deploy_{node.context, config_,  view_,      services_,      health_,
+                  loader_,      actions_, variables_, notifications_, release_tasks_},
       for_leases_{node.context, view_, services_, loader_, placements_} {
   site_.host = this;
 }
@@ -57,6 +57,7 @@ void Host::install() {
   variables_.connect(vars.provided);
   placements_.connect(deploy.provided.placements);
   notifications_.connect(*this);
+  release_tasks_.connect(releases_);
 
   cluster_vars_ = &dynamic_cast<ClusterVars&>(vars.provided);
   deploy_ = std::make_unique<DeployInterfaces>(deploy.provided);

@@ -12,6 +12,7 @@
 #include "jobs/restarts/reboot.hpp"
 #include "leases/leases_context.hpp"
 #include "tests/simulation/services/loader.hpp"
+#include "tests/simulation/services/releases.hpp"
 #include "tests/simulation/services/view.hpp"
 #include "vars/cluster_vars.hpp"
 
@@ -72,10 +73,12 @@ class Host final : private NotificationSink {
   HealthChecker health_;
   ScriptedLoader loader_;
   ServiceActions actions_;
+  ScriptedReleases releases_{world_, node};
 
   Provided<Variables> variables_;
   Provided<Placements> placements_;
   Provided<NotificationSink> notifications_;
+  Provided<ReleaseTasks> release_tasks_;
   VarsContext for_vars_;
   DeployContext for_deploy_;
   LeasesContext for_leases_;

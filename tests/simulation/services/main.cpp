@@ -14,11 +14,14 @@
 //    the copies have the value. No secret is logged.
 // 8. A bad version that was deployed while its machines were off is rolled back when they return.
 // 9. A rollout starts its version once on each machine.
+// 10. A release command runs at most once for a deployment, only for a new version, and never beside another one of its service.
+//     No copy starts a version before that version's command has succeeded.
 //
 // Rule 6 accepts any restart while a service is being changed or its machine has just returned. A rollback reloads a service that
 // is no program even if its version still runs, and a machine that returns starts the version in its folder even if that was
 // rolled back meanwhile.
 #include <algorithm>
+#include <functional>
 #include <list>
 
 #include "testing/cluster/seeds.hpp"
@@ -68,6 +71,7 @@ class Story {
     faults_.take_backup();
     if (seed_ % 6 == 3 && !has_failed()) restore_calm_cluster();
     if (world_.runtime.are_programs && !has_failed()) stop_programs();
+    if (world_.runtime.are_programs && !has_failed()) interrupt_releases();
     if (seed_ % 4 == 1 && !has_failed()) roll_back_update();
     if (seed_ % 4 == 2 && !has_failed()) deploy_to_absent_machines();
     if (seed_ % 8 == 3 && !has_failed()) isolate_lease_holder();
@@ -117,6 +121,45 @@ class Story {
     agent().update(world_.cluster.dice.pick<Behaviour>(
         {Behaviour::fails_to_start, Behaviour::unhealthy, Behaviour::crashes}));
     settle("the cluster does not settle after its machines have returned");
+  }
+
+  /// Random faults rarely meet a release command.
+  void interrupt_releases() {
+    Cluster& cluster = world_.cluster;
+    const auto take_down = [&](Machine& machine, bool loses_power) {
+      world_.disturb(machine);
+      world_.site(machine).back_at = world_.now() + cluster.dice.between(1s, 30s);
+      if (!loses_power) return cluster.crash(machine);
+      ++world_.site(machine).boots;
+      cluster.cut_power(machine);
+    };
+    during_release({10s, true}, [&](Machine& machine) { take_down(machine, false); });
+    during_release({20s, false}, [&](Machine& machine) { take_down(machine, true); });
+    during_release({10s, cluster.dice.one_in(2)}, [&](Machine&) {
+      if (cluster.writer() == nullptr) return;
+      take_down(*cluster.writer(), cluster.dice.one_in(2));
+      world_.history.count("the writer died during a release command");
+    });
+    during_release({2min, false}, [&](Machine& machine) {
+      faults_.isolate(machine, 100s);
+      await_change(agent());
+      if (world_.writer() != nullptr && agent().is_idle()) agent().update();
+    });
+    if (seed_ % 8 == 0 && !has_failed()) deploy_to_absent_machines();
+  }
+
+  void during_release(const ReleaseScript& script, const std::function<void(Machine&)>& fault) {
+    settle("the cluster does not settle before a release command");
+    if (has_failed()) return;
+    world_.next_release = script;
+    agent().update();
+    for (const Instant end = world_.now() + 1min; world_.next_release && !has_failed();) {
+      step();
+      if (world_.now() > end) world_.history.fail("a release command does not start");
+    }
+    if (has_failed()) return;
+    fault(*world_.releases.back().machine);
+    settle("the cluster does not settle after a release command");
   }
 
   /// Random faults rarely hit the holder for longer than its lease.
@@ -200,7 +243,11 @@ class Story {
   void settle(const std::string& failure) {
     const std::chrono::seconds time_to_notice = have_faults_ended_ ? 15s : 0s;
     const std::chrono::seconds time_for_lost_package = world_.restored_at == Instant{} ? 0s : 10min;
-    const Instant end = world_.now() + time_to_recover + time_for_lost_package + 6 * world_.runtime.stop_time;
+    // A machine that stays dead cannot report the end of its release command.
+    const std::chrono::seconds time_for_lost_release =
+        have_faults_ended_ && world_.runtime.are_programs ? 17min : 0s;
+    const Instant end = world_.now() + time_to_recover + time_for_lost_package +
+                        6 * world_.runtime.stop_time + time_for_lost_release;
     for (Instant differed_at = world_.now(); !has_failed() && world_.now() - differed_at <= time_to_notice;) {
       step();
       const std::string text = difference();
@@ -233,6 +280,7 @@ class Story {
 std::vector<std::string> situations(bool with_rare_ones) {
   std::vector<std::string> all{"a change of a variable was undone",
                                "a copy got a new value",
+                               "a deployment was refused while a release command ran",
                                "a drain moved all copies",
                                "a job waited for another copy",
                                "a lease expired",
@@ -240,13 +288,18 @@ std::vector<std::string> situations(bool with_rare_ones) {
                                "a machine was rebooted",
                                "a node was upgraded",
                                "a program was stopped for an update",
+                               "a release command died with its machine",
+                               "a release command failed",
+                               "a release command outlived its node",
+                               "a release command succeeded",
                                "a rollout succeeded",
                                "a rollout was rolled back",
                                "a service was removed",
                                "a stop-first service was stopped for an update",
                                "a version on trial was rolled back",
                                "an earlier version was restored",
-                               "missing copies were listed as a problem"};
+                               "missing copies were listed as a problem",
+                               "the writer died during a release command"};
   if (with_rare_ones)
     all.insert(all.end(), {"a copy was stopped after another one had replaced it",
                            "a drain left a copy that could not move", "a drain was refused",

@@ -54,6 +54,7 @@ void check_one_stop_at_a_time(World& world, const Process& process) {
 
 void check_start(World& world, const Process& process) {
   world.moved_at = world.now();
+  check_released(world, process);
   if (!process.launch.fence) return;
   for (Process* other : world.processes)
     if (other != &process && other->launch.fence) other->watch();  // a fence acts without delay

@@ -26,6 +26,8 @@ std::string service_toml_of(const Workload& workload, const Runtime& runtime, co
   if (runtime.are_programs)
     text += fmt::format("[program]\nrun = [\"./script\"]\nport = {}\n",
                         workload.stops_first ? "8080" : "\"auto\"");
+  if (runtime.are_programs && workload.has_release)
+    text += "release = [\"./script\"]\nrelease_timeout = \"3m\"\n";
   return text;
 }
 

@@ -14,6 +14,7 @@ struct Workload {
   bool is_exclusive = false;
   bool reads_variables = false;
   bool stops_first = false;  ///< as a program, it has a fixed port
+  bool has_release = false;  ///< as a program
 
   [[nodiscard]] std::size_t wanted() const { return copies > 0 ? copies : 2; }
 };

@@ -23,10 +23,10 @@ Runtime runtime_of(std::uint64_t seed) {
 World::World(std::uint64_t seed, History& its_history)
     : history(its_history),
       runtime(runtime_of(seed)),
-      workloads{{.name = "shop", .copies = 2, .reads_variables = true},
+      workloads{{.name = "shop", .copies = 2, .reads_variables = true, .has_release = true},
                 {.name = "mail", .copies = 1},
-                {.name = "cron", .copies = 1, .is_exclusive = true},
-                {.name = "agent", .stops_first = true}},
+                {.name = "cron", .copies = 1, .is_exclusive = true, .has_release = true},
+                {.name = "agent", .stops_first = true, .has_release = true}},
       cluster(seed, history, {.workers = 3}, [this](Node& node) {
         node.keep<Host>(*this, node).install();
         // Its start takes a moment, so that the nodes do not all tick at the same time.
@@ -36,6 +36,7 @@ World::World(std::uint64_t seed, History& its_history)
 void World::step() {
   cluster.advance(500ms);
   for (Process* process : processes) process->watch();
+  watch_releases(*this);
   if (cluster.writer() == nullptr) leases_at_risk_at = now();
   for (Machine* machine : cluster.members()) {
     const Host* const running = host(*machine);

@@ -2,7 +2,9 @@
 // when something last happened that may explain a restart or an outage.
 #pragma once
 
+#include <list>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -38,6 +40,25 @@ struct Site {
   std::map<std::pair<std::string, int>, Instant> passed_at;
 };
 
+struct ReleaseScript {
+  std::chrono::nanoseconds length{};
+  bool fails = false;
+};
+
+/// One start of a release command.
+struct ReleaseCommand {
+  enum class State { running, succeeded, failed };
+  std::string id{}, service{};
+  int version = 0;
+  Machine* machine = nullptr;
+  int boot = 0;
+  std::uint64_t node_start = 0;
+  Instant started_at{}, ends_at{};
+  bool fails = false;
+  State state = State::running;
+  bool is_gone = false;  ///< its outcome can no longer be read
+};
+
 class World {
  public:
   World(std::uint64_t seed, History& its_history);
@@ -68,6 +89,8 @@ class World {
   const Runtime runtime;
   const std::vector<Workload> workloads;
   std::vector<Process*> processes;
+  std::list<ReleaseCommand> releases;
+  std::optional<ReleaseScript> next_release;  ///< none: it succeeds after a random time
   Instant disturbed_at{};
   Instant leases_at_risk_at{};  ///< when a coordinator was last missing
   Instant restored_at{};
