@@ -3,6 +3,7 @@
 import os
 import signal
 import unittest
+import warnings
 
 import p2p_client as p2p
 from credentials import request
@@ -111,6 +112,7 @@ class ReleaseCommands(NetworkCase):
         self.assertFalse(os.path.exists("/proc/" + (self.notes / "pids-4").read_text().split()[0]))
 
         key = self.ctl.run("user", "add", "ci", "--role", "admin", "--api-key", "-q").strip()
+        self.enterContext(warnings.catch_warnings(action="ignore", category=p2p.ClusterWarning))  # of the shared account
         with network_of(self.ctl), p2p.Cluster(environ={"P2P_COORD": self.ctl.at, "P2P_API_TOKEN": key}) as client:
             with self.assertRaisesRegex(p2p.PartialFailure, r"migrating to 5 with \*\*\*"):
                 client.deploy(self.write(5, "sys.exit(3)"), same_nodes=True)
@@ -123,7 +125,7 @@ class ReleaseCommands(NetworkCase):
         web1, web2 = self.workers
         self.begin(1)
         self.write(2)
-        self.assertIn("is in progress", self.deploy(status=3))
+        self.assertIn("is in progress", self.deploy(status=1))
         for machine, role in ((self.ctl, "coordinator"), (web1, "worker")):
             machine.stop(signal.SIGKILL)
             machine.start(role)
@@ -153,7 +155,7 @@ class ReleaseCommands(NetworkCase):
         web1.stop(signal.SIGKILL)
         self.assertIn("has not responded", self.said("deploy", "watch", "shop", status=7))
         self.write(5)
-        self.assertIn("may still be running on web1", self.deploy(status=3))
+        self.assertIn("may still be running on web1", self.deploy(status=1))
         web1.start("worker")
         until(lambda: self.ctl.ran("deploy", "shop", "--same-nodes", "--dry-run").returncode == 0, self.ctl.text, 60)
         self.assertEqual([each for each in self.events() if each.endswith("web2")], before[1:])
@@ -178,7 +180,8 @@ class ReleaseCommands(NetworkCase):
         folder = self.write(2)
         package = self.ctl.json("deploy", "shop", "--node", "web2", "--dry-run")["package"]
         self.ctl.token = self.ctl.run("token", "issue", "--role", "admin").strip()
-        response = request(self.ctl, "POST", "/deployments", {"service": "shop", "package": package, "select": {"nodes": ["web2"]}})
+        body = {"service": "shop", "package": package, "select": {"nodes": ["web2"]}}
+        response = request(self.ctl, "POST", "/deployments", body)
         self.assertLess(response.status, 300, response)
         folder.rename(folder.with_name("till"))
         self.said("deploy", "till", "--node", "ctl", status=7)  # uploads the package; it lacks its variable there

@@ -61,8 +61,8 @@ def _release_of(row: Document) -> Release | None:
     if not row:
         return None
     output = member(row, "output", str)
-    return Release(member(row, "node_id", str), member(row, "status", str), member(row, "command", str), member(row, "error", str),
-                   output, member(row, "lines", int) - output.count("\n"), member(row, "log", str))
+    return Release(member(row, "node_id", str), member(row, "status", str), member(row, "command", str),
+                   member(row, "error", str), output, member(row, "lines", int) - output.count("\n"), member(row, "log", str))
 
 
 def deployment_of(page: Document) -> Deployment:
