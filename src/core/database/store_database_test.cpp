@@ -249,7 +249,7 @@ TEST_F(Database, work_runs_in_order_with_a_bounded_number_of_open_files) {
         [i](StoreFolder& all) { return all.rebuild("s" + std::to_string(i), applying(commit_of(1, 0, 1))); },
         [&, i](const Result<void>&) { EXPECT_EQ(databases.size_of_others("s0").keys, i); });
   ASSERT_TRUE(loop.run_until([&] { return databases.is_idle(); }));
-  EXPECT_LE(descriptors(), before + 3 * StoreFolder::max_open);
+  EXPECT_LE(descriptors(), before + 4 * StoreFolder::max_open);  // database, WAL, its index, and the mark
   StoreDatabases restarted(loop, state, std::make_unique<WorkThread>("stores"));
   ASSERT_TRUE(restarted.load());
   EXPECT_EQ(restarted.size_of_others("").keys, count);

@@ -46,8 +46,8 @@ Result<void> StoreFolder::report_lost_commits(OpenFile& file) const {
   if (state->number >= file.mark.number()) return {};
   const std::string notice = fmt::format(
       "the store of {} has lost confirmed writes: on {}, its database ended at commit {} instead of {}, "
-      "probably because its "
-      "write-ahead log was damaged or missing; the later writes are lost unless another coordinator has them",
+      "probably because its write-ahead log was damaged or missing; the later writes are lost unless another "
+      "coordinator has them",
       file.name, rfc3339(std::chrono::floor<std::chrono::seconds>(clock_.wall())), state->number,
       file.mark.number());
   if (auto noted = state_.write(store_loss_file(file.name), notice); !noted)

@@ -1,5 +1,6 @@
 #include "database/store_snapshot.hpp"
 
+#include <fstream>
 #include <random>
 
 #include <gtest/gtest.h>
@@ -133,7 +134,8 @@ TEST_F(LostCommitsTest, a_replacement_by_an_earlier_commit_is_no_loss) {
 
 TEST_F(LostCommitsTest, a_damaged_mark_reports_nothing) {
   cut_power_after(5, StoreDatabase::Sync::now);
-  ASSERT_TRUE(after_cut.write("stores/.shop.confirmed", "00000000000000000907 00000000000000000007\n"));
+  ASSERT_TRUE(std::ofstream(after_cut.path() / "stores/.shop.confirmed")
+              << "00000000000000000907 00000000000000000007\n");
   EXPECT_EQ(notice(), "");
 }
 
