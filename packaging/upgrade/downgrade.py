@@ -20,7 +20,7 @@ SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 
                     "health.warm_up": (1, 4), "limits.tasks": (1, 4), 'isolation = "account"': (1, 4),
                     'isolation = "auto"': (1, 4), "nodejs": (1, 4), "vars.*.type": (1, 4),
                     "promote_late_calls": (1, 5), 'start = "debug"': (1, 5), "restart.if_unhealthy_for": (1, 5),
-                    "program.release": (1, 5)}
+                    "program.release": (1, 5), "stateful": (1, 5)}
 CRON_NAMES = {name: number for names, first in (("jan feb mar apr may jun jul aug sep oct nov dec", 1),
                                                 ("sun mon tue wed thu fri sat", 0))
               for number, name in enumerate(names.split(), first)}
@@ -198,6 +198,9 @@ class Downgrade:
                 [row["service"] for row in self._rows("deployments.json", "deployments") if row.get("files")],
             "does not run these runbooks, even for users or on a schedule, because of --in":
                 [runbook["name"] for runbook in self._runbooks() if runbook["job"].get("in")],
+            "may move the copies of these stateful services away from their data":
+                [row["service"] for row in self._rows("deployments.json", "deployments")
+                 if {row.get("package"), *row.get("canaries", {}).values()} & set(row.get("stateful", []))],
         }
 
     def _uses_of_teams(self) -> dict[str, list[str]]:

@@ -154,6 +154,8 @@ class AsyncCluster(Client):
     deploy = _method(deploying.deploy)
     watch_deployment = _method(deploying.watch_deployment)
     roll_back_deployment = _method(deploying.roll_back_deployment)
+    accept_loss = _method(deploying.accept_loss)
+    move_copy = _method(deploying.move_copy)
     remove_deployment = _method(deploying.remove_deployment)
     deployment = _method(rollouts.deployment)
     deployments = _method(rollouts.deployments)

@@ -6,6 +6,7 @@
 
 #include "control/control.hpp"
 #include "feature/service_impact.hpp"
+#include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
 #include "service_layer/dry_run.hpp"
 #include "service_layer/lists/node_filter.hpp"
@@ -28,10 +29,16 @@ std::string audit_action_of(ServiceAction action) { return "service." + std::str
 /// Runs the command on this node and records it. `event.object` is the service; `done` gets its document.
 void run_here(ControlContext& node, ServiceAction action, const AuditEvent& event, NodeDone done) {
   const auto run = [&](NodeDone ran) {
-    auto describe = [&node, service = event.object, ran = std::move(ran)](Result<Value> result) mutable {
-      node.loop.post([&node, service, ran = std::move(ran), result = std::move(result)]() mutable {
+    auto describe = [&node, service = event.object, began = node.clock.now(),
+                     ran = std::move(ran)](Result<Value> result) mutable {
+      node.loop.post([&node, service, began, ran = std::move(ran), result = std::move(result)]() mutable {
         if (Value row = result ? node.view.local_service(service) : Value(); !row.is_null())
           result = std::move(row);
+        const std::string kill = node.services.versions().kill_since(service, began);
+        if (!kill.empty() && result) result->set("killed", kill);
+        if (!kill.empty() && !result)
+          result = fail(result.error().code(), result.error().message() + "; before that, " + kill,
+                        result.error().detail());
         ran(std::move(result));
       });
     };

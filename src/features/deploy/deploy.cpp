@@ -4,10 +4,12 @@
 #include <map>
 #include <ranges>
 
+#include "deploy/changes/copy_changes.hpp"
 #include "deploy/changes/deployment_changes.hpp"
 #include "deploy/data/data_ledger.hpp"
 #include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
+#include "deploy/machine/stateful_starts.hpp"
 #include "deploy/maintenance/drainer.hpp"
 #include "deploy/maintenance/reservation_server.hpp"
 #include "deploy/maintenance/unhealthy_restarts.hpp"
@@ -225,7 +227,8 @@ class DeployFeature final : public Feature {
                 {.loaded = std::bind_front(&loaded_copy, std::ref(node), std::cref(data_)),
                  .load = std::bind_front(&load_deployed, std::ref(node)),
                  .expect_change = [&node](const std::string& name) { node.loader.expect_change(name); },
-                 .check_health = std::bind_front(&check_service_health, std::ref(node))}),
+                 .check_health = std::bind_front(&check_service_health, std::ref(node)),
+                 .kill_since = std::bind_front(&LiveVersions::kill_since, &node.services.versions())}),
         replicas_(node, store, versions_.fetches()),
         table_(node),
         data_ledger_(node, table_, data_),
@@ -233,6 +236,8 @@ class DeployFeature final : public Feature {
         placements_(node, table_, fleet_, keeper_),
         local_(node, table_, fleet_, keeper_),
         releases_(node, table_, keeper_, store, versions_.fetches()),
+        stateful_starts_(node, table_, fleet_, keeper_),
+        copy_changes_(node, table_, fleet_),
         rollouts_(node, table_, fleet_, keeper_, placements_, local_),
         scheduler_(node, table_, fleet_),
         reservations_(node, table_, fleet_, scheduler_),
@@ -249,6 +254,7 @@ class DeployFeature final : public Feature {
 
   [[nodiscard]] DeployInterfaces interfaces() { return {placements_, reservations_, drainer_, keeper_}; }
   [[nodiscard]] DeploymentChanges& changes() { return changes_; }
+  [[nodiscard]] CopyChanges& copy_changes() { return copy_changes_; }
   [[nodiscard]] DeploymentReader& reader() { return reader_; }
 
   void tick() override {
@@ -259,6 +265,7 @@ class DeployFeature final : public Feature {
     scheduler_.tick();
     drainer_.continue_drain();
     unhealthy_restarts_.tick();
+    stateful_starts_.tick();
     if (!has_changed) {  // otherwise `table_changed` has just applied the table
       local_.keep();
       rollouts_.tick();
@@ -275,6 +282,7 @@ class DeployFeature final : public Feature {
     std::vector<FeatureProblem> all;
     table_.add_problems(all);
     local_.add_problems(all);
+    stateful_starts_.add_problems(all);
     scheduler_.add_problems(all);
     return all;
   }
@@ -289,7 +297,8 @@ class DeployFeature final : public Feature {
   void table_changed(const DeploymentTable& before) {
     for (const Deployment& deployment : table_.snapshot().deployments) {
       node_.services.publisher().set_interchangeable(deployment.service, deployment.has_number());
-      node_.services.failures().set_always_retried(deployment.service, deployment.copies.has_value());
+      node_.services.failures().set_always_retried(deployment.service,
+                                                   deployment.copies.has_value() || deployment.is_stateful());
       announce_rollout(node_, before.find(deployment.service), deployment);
     }
     data_.watch(table_.snapshot());
@@ -339,6 +348,8 @@ class DeployFeature final : public Feature {
   PlacementLookup placements_;
   LocalServices local_;
   LocalReleases releases_;
+  StatefulStarts stateful_starts_;
+  CopyChanges copy_changes_;
   RolloutRunner rollouts_;
   CopyScheduler scheduler_;
   ReservationServer reservations_;
@@ -355,7 +366,8 @@ Result<InstalledDeploy> install_deploy(DeployContext& node, std::function<void(b
   const Result<std::filesystem::path> directory = node.state.directory("packages");
   if (!directory) return fail(directory.error());
   auto feature = std::make_unique<DeployFeature>(node, PackageStore(*directory), std::move(refuse_calls));
-  return InstalledDeploy{feature->interfaces(), feature->changes(), feature->reader(), std::move(feature)};
+  return InstalledDeploy{feature->interfaces(), feature->changes(), feature->copy_changes(),
+                         feature->reader(), std::move(feature)};
 }
 
 }  // namespace p2p

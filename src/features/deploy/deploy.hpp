@@ -12,6 +12,7 @@
 
 namespace p2p {
 
+class CopyChanges;
 class DeploymentChanges;
 class DeploymentReader;
 
@@ -27,6 +28,7 @@ struct InstalledDeploy {
   DeployInterfaces provided;
   /// What the routes /deployments call, for a caller without HTTP such as a simulation.
   DeploymentChanges& changes;
+  CopyChanges& copy_changes;
   DeploymentReader& reader;
   std::unique_ptr<Feature> feature;
 };

@@ -298,9 +298,11 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
     return done(Value(folder + " has not started: it must " + slot.step));
   auto conclude = [this, folder, was_working = reader.was_working,
                    stale = node_.services.program_listings().proxy_problem(slot.service),
+                   kill = node_.services.versions().kill_since(slot.service, reader.touched_at),
                    is_trial = is_trial_, is_excused = is_trial_ || reader.lacks_value,
                    done = std::move(done)](const Result<void>& works) mutable {
-    if (works && stale.empty()) return done(Value());
+    if (works && stale.empty())
+      return done(kill.empty() ? Value() : Value(folder + " works, but before that " + kill));
     // The value is not at fault, so it passes its trial. The change then ends as incomplete.
     if (const std::string remark = folder + " works, but " + stale; works)
       return done(is_trial ? Result<Value>(remark) : fail(Errc::conflict, remark));

@@ -12,10 +12,14 @@ namespace {
 
 constexpr std::size_t max_named_holders = 10;
 
-bool is_disrupted(const std::string& node, const ServiceCopies& service, const Disruption& change) {
-  if (change.stopped.contains(node) || change.drained.contains(node)) return true;
+bool is_deselected_by(const std::string& node, const ServiceCopies& service, const Disruption& change) {
   const auto row = change.relabelled.find(node);
   return row != change.relabelled.end() && service.among && !service.among->matches(row->second);
+}
+
+bool is_disrupted(const std::string& node, const ServiceCopies& service, const Disruption& change) {
+  if (change.stopped.contains(node) || change.drained.contains(node)) return true;
+  return !service.is_stateful && is_deselected_by(node, service, change);
 }
 
 bool has_spare(const ServiceCopies& service, const Disruption& change) {
@@ -26,7 +30,8 @@ bool has_spare(const ServiceCopies& service, const Disruption& change) {
 std::optional<ServiceLoss> loss_of_service(const ServiceCopies& service, const Disruption& change) {
   using enum ServiceLoss::Effect;
   const bool is_unleased = change.stops_writer && service.is_exclusive;
-  ServiceLoss loss{.service = service.service, .failover = service.failover};
+  ServiceLoss loss{
+      .service = service.service, .failover = service.failover, .is_stateful = service.is_stateful};
   for (const KnownCopy& copy : service.copies) {
     if (copy.may_serve() && (is_unleased || is_disrupted(copy.node, service, change)))
       loss.nodes.push_back(copy.node);
@@ -52,7 +57,10 @@ std::string ServiceLoss::text() const {
   const std::string rest = remaining > 1 ? fmt::format("{} ready copies remain", remaining)
                                          : fmt::format("{} ready copy remains", remaining == 1 ? "1" : "no");
   switch (effect) {
-    case Effect::stops: return fmt::format("{}: {} without {}", service, rest, names);
+    case Effect::stops:
+      return fmt::format(
+          "{}: {} without {}{}", service, rest, names,
+          is_stateful ? "; it is stateful, so it stays with its data and is not replaced" : "");
     case Effect::moves:
       return fmt::format("{}: moves away from {} first; if it works on no other machine, {}", service, names,
                          rest);
@@ -120,6 +128,12 @@ std::vector<std::string> availability_warnings(const Availability& now, const Di
   for (const ServiceLoss& loss : losses)
     if (loss.remaining == 0 || loss.effect == ServiceLoss::Effect::irreplaceable)
       warnings.push_back(loss.text());
+  for (const ServiceCopies& service : now.services)
+    for (const KnownCopy& copy : service.copies)
+      if (service.is_stateful && is_deselected_by(copy.node, service, change))
+        warnings.push_back(fmt::format(
+            "{}: is stateful, so it stays with its data on {}, although that does not match its selection",
+            service.service, copy.node));
   std::ranges::move(doubts_about(now, losses), std::back_inserter(warnings));
   return warnings;
 }

@@ -92,6 +92,7 @@ struct ServiceLoss {
   std::vector<std::string> nodes{};
   std::size_t remaining = 0;  ///< ready copies that the change leaves alone
   std::chrono::milliseconds failover = default_failover;
+  bool is_stateful = false;
 
   [[nodiscard]] bool is_outage() const noexcept {
     return remaining == 0 && (effect == Effect::stops || effect == Effect::loses_lease);

@@ -132,8 +132,20 @@ GenerationPtr LiveService::make_generation(const MethodOverrides& overrides,
   return generation;
 }
 
-void LiveService::initialize(std::function<void(std::optional<FailureReason>)> done) {
+void LiveService::initialize(std::function<void(std::optional<FailureReason>)> done,
+                             const Admission& admission) {
   on_initialized_ = std::move(done);
+  if (!admission) return run_initialize();
+  admitting_ = std::make_shared<int>();
+  admission([this, awaited = std::weak_ptr(admitting_)](const std::string& obstacle) {
+    if (awaited.expired()) return;
+    admitting_.reset();
+    if (obstacle.empty()) return run_initialize();
+    finish_initialize(FailureReason{"data", obstacle, {}, 0, 0, {}});
+  });
+}
+
+void LiveService::run_initialize() {
   task_ = std::make_unique<ServiceTask>(dependencies_.runner, runtime_.identity(), "initialize");
   starting_ = true;
   start_time_limit(times_.start, [this] {
@@ -182,7 +194,11 @@ void LiveService::set_start_limit(const StartLimit& limit) {
 }
 
 void LiveService::cancel_initialize() {
-  if (starting_) abort_start(Stop::cancelled, "initialize() was cancelled");
+  constexpr const char* cancelled = "initialize() was cancelled";
+  if (starting_) abort_start(Stop::cancelled, cancelled);
+  if (!std::exchange(admitting_, nullptr)) return;
+  interruption_ = Stop::cancelled;
+  executor_.post([this] { finish_initialize(initialize_failure(cancelled)); });
 }
 
 void LiveService::abort_start(Stop why, std::string message) {
@@ -302,6 +318,7 @@ void LiveService::run_cleanup() {
   if (!needs_cleanup_) return unload(executor_.clock().now() + times_.after_cancel);
   instance_->set_stop_timeout(times_.stop);
   start_time_limit(times_.stop, [this] {
+    is_cleanup_late_ = true;
     task_->stop(Stop::timeout);
     start_time_limit(times_.after_cancel, [this] { leak("cleanup() kept running after it was cancelled"); });
   });
@@ -310,6 +327,7 @@ void LiveService::run_cleanup() {
   task_->start(detail::run_body([&object] { return object.cleanup(); }), [this](std::exception_ptr error) {
     if (leaked_) return;
     stop_time_limit();
+    if (on_killed && (is_cleanup_late_ || instance_->was_killed_at_stop())) on_killed();
     if (error) dependencies_.log.error("Service." + name_, "cleanup() failed: {}", exception_text(error));
     executor_.post([this] { unload(executor_.clock().now() + times_.after_cancel); });
   });
@@ -353,7 +371,8 @@ void LiveService::wait_for_threads(Instant leave_at) {
 void LiveService::leak(const std::string& why) {
   leaked_ = true;
   limit_timer_ = 0;
-  if (settings().exclusive) instance_->kill_process();
+  if (settings().exclusive || settings().stateful) instance_->kill_process();
+  if (on_killed && is_cleanup_late_) on_killed();
   dependencies_.log.warn(
       "Hosting",
       "{}: the old version (generation {}) stays in memory: {}; its memory is freed when the node restarts",

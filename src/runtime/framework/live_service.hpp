@@ -98,8 +98,13 @@ class LiveService {
 
   /// Sets `config` on the object before its methods are read.
   [[nodiscard]] std::optional<FailureReason> prepare();
-  /// `done` gets the failure, or nothing.
-  void initialize(std::function<void(std::optional<FailureReason>)> done);
+  /// Gets why the service must not start, or an empty text, in a later turn and within a bounded time.
+  using Admitted = std::function<void(const std::string& obstacle)>;
+  using Admission = std::function<void(Admitted done)>;
+  /// `done` gets the failure, or nothing. With an `admission`, initialize() runs only if that agrees.
+  void initialize(std::function<void(std::optional<FailureReason>)> done, const Admission& admission = {});
+  /// Runs when its process did not stop within `timeouts.stop`, and is killed.
+  std::function<void()> on_killed;
   /// Cancels initialize() if it runs; its `done` then gets a failure.
   void cancel_initialize();
   /// `cleanup` is false for an object whose initialize() failed. `done` may destroy this object if it was
@@ -131,6 +136,7 @@ class LiveService {
   void set_home_only(bool home_only);
   [[nodiscard]] bool can_run_on_side_loops() const;
   [[nodiscard]] bool runs_on_side_loops() const;
+  void run_initialize();
   void abort_start(Stop why, std::string message);
   void finish_initialize(std::optional<FailureReason> failure);
   void wait_for_calls(Instant since);
@@ -167,9 +173,10 @@ class LiveService {
   std::function<void(End)> on_retired_;
   Executor::TimerId limit_timer_ = 0, linger_timer_ = 0;
   std::shared_ptr<Instant> linger_end_;
-  std::string abort_reason_;  // why initialize() was cancelled
+  std::shared_ptr<void> admitting_;  // while the answer of an Admission is awaited
+  std::string abort_reason_;         // why initialize() was cancelled
   std::optional<Stop> interruption_;
-  bool is_drain_limited_ = false;
+  bool is_drain_limited_ = false, is_cleanup_late_ = false;
   bool starting_ = false, needs_cleanup_ = true, keep_loaded_ = false, leaked_ = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/time/units.hpp"
 #include "framework/program_times.hpp"
 
 namespace p2p {
@@ -18,8 +19,28 @@ LiveVersions::LiveVersions(const SlotTable& slots, ProgramListings& listings,
       on_retired_(std::move(on_retired)) {}
 
 std::unique_ptr<LiveService> LiveVersions::create(ServiceOffer offer) {
-  return std::make_unique<LiveService>(dependencies_, std::move(offer.instance), next_number_++,
-                                       std::move(offer.settings), quiesce_, times_);
+  auto live = std::make_unique<LiveService>(dependencies_, std::move(offer.instance), next_number_++,
+                                            std::move(offer.settings), quiesce_, times_);
+  if (live->settings().stateful)
+    live->on_killed = [this, service = live->name(), limit = live->settings().stop] {
+      kills_[service] = {
+          executor_.clock().now(),
+          "it did not stop within " + duration_text(limit) +
+              " and was killed, so its last writes may be lost; raise timeouts.stop in service.toml"};
+    };
+  return live;
+}
+
+std::map<std::string, std::string> LiveVersions::kills_since(Instant since) const {
+  std::map<std::string, std::string> warnings;
+  for (const auto& [service, kill] : kills_)
+    if (kill.at >= since) warnings.emplace(service, kill.warning);
+  return warnings;
+}
+
+std::string LiveVersions::kill_since(const std::string& service, Instant since) const {
+  const auto found = kills_.find(service);
+  return found != kills_.end() && found->second.at >= since ? found->second.warning : "";
 }
 
 void LiveVersions::retire(std::unique_ptr<LiveService> live, bool cleanup, Job then) {

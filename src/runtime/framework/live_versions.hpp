@@ -7,7 +7,9 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -50,7 +52,17 @@ class LiveVersions {
   /// Whether `live` is a relay, and other programs that may need it have yet to end.
   [[nodiscard]] bool is_relay_in_use(const LiveService* live) const;
 
+  /// By service: a warning about each stateful one that was killed at `timeouts.stop` since then.
+  [[nodiscard]] std::map<std::string, std::string> kills_since(Instant since) const;
+  /// The warning about this service; empty if there is none.
+  [[nodiscard]] std::string kill_since(const std::string& service, Instant since) const;
+
  private:
+  struct Kill {
+    Instant at;
+    std::string warning;
+  };
+
   void release(const LiveService* retired, LiveService::End end);
 
   const SlotTable& slots_;
@@ -61,6 +73,7 @@ class LiveVersions {
   LiveService::Quiesce quiesce_;
   std::function<void()> on_retired_;
   std::vector<std::unique_ptr<LiveService>> retiring_, kept_;
+  std::map<std::string, Kill> kills_;  // the last one of each service
   std::uint64_t next_number_ = 1;
   std::size_t leaked_ = 0;
 };

@@ -80,6 +80,8 @@ class ServiceInstance {
   virtual void set_stop_timeout(std::chrono::milliseconds timeout) { (void)timeout; }
   /// Kills its process, if it still has one.
   virtual void kill_process() {}
+  /// Whether the runner of a program has killed it at `timeouts.stop`.
+  [[nodiscard]] virtual bool was_killed_at_stop() const { return false; }
 
   /// As in LiveService, for timers that run in the service's own process.
   virtual void hold_timers(bool held) { (void)held; }

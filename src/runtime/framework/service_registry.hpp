@@ -74,6 +74,8 @@ class ServiceRegistry {
   void disable(const std::string& folder, std::string why, ServiceSlot::Lease lease = {});
   /// Called when a service has stopped after `remove` or `disable`.
   std::function<void(const std::string& folder)> on_withdrawn;
+  /// Asked before each start of a stateful service, once its previous version has ended.
+  std::function<void(const std::string& folder, LiveService::Admitted done)> admit_stateful;
 
   /// The last reload has failed for a reason that is gone. If it was one of the running version, its failure is no longer reported.
   void forget_failed_update(const std::string& folder);

@@ -26,8 +26,9 @@ constexpr std::chrono::milliseconds holder_check{50};  // while the folder that 
 constexpr std::chrono::seconds old_version_wait{5};    // for its cleanup()
 constexpr std::chrono::seconds move_retry_pause{30};
 
-bool is_exclusive_version(const std::unique_ptr<LiveService>& live) {
-  return live && live->settings().exclusive;
+/// Whether no other version may run beside this one.
+bool runs_alone(const std::unique_ptr<LiveService>& live) {
+  return live && (live->settings().exclusive || live->settings().stateful);
 }
 
 /// Why the slot's service cannot have this name, or empty.
@@ -247,7 +248,7 @@ void ServiceRegistry::try_start(Slot& at) {
   if (at.is_program) return start_program(at);
   if (at.running != nullptr &&
       (at.candidate->settings().reload == ReloadMode::stop_first || at.running->program() != nullptr ||
-       is_exclusive_version(at.running) || is_exclusive_version(at.candidate)))
+       runs_alone(at.running) || runs_alone(at.candidate)))
     return finisher_.halt_after_calls(at);
   if (at.running != nullptr && at.candidate->settings().reload != ReloadMode::overlap)
     return pause_.pause_running(at);
@@ -294,7 +295,7 @@ void ServiceRegistry::start_program(Slot& at) {
   LiveService& next = *at.candidate;
   if (listings_.prepare_endpoints && reads_endpoints(&next)) listings_.prepare_endpoints();
   const bool may_overlap = next.settings().reload == ReloadMode::overlap && !next.instance().starts_alone() &&
-                           !next.settings().exclusive && (!at.running || !at.running->settings().exclusive);
+                           !runs_alone(at.candidate) && !runs_alone(at.running);
   if (may_overlap) return start(at, Activity::starting);
   at.activity = Activity::pausing;
   at.step = "stop the previous version";
@@ -333,8 +334,14 @@ void ServiceRegistry::start(Slot& at, Activity how) {
   at.step = "initialize";
   limit_start(at);
   if (at.running == nullptr) publisher_.publish(at, ServiceStatus::starting);
-  at.candidate->initialize(
-      [this, &at](std::optional<FailureReason> failure) { on_initialized(at, std::move(failure)); });
+  LiveService& next = *at.candidate;
+  const bool is_adopted = next.program() != nullptr && !next.instance().has_loaded_code();
+  LiveService::Admission admission;
+  if (next.settings().stateful && !is_adopted && admit_stateful)
+    admission = std::bind_front(admit_stateful, at.folder);
+  next.initialize(
+      [this, &at](std::optional<FailureReason> failure) { on_initialized(at, std::move(failure)); },
+      admission);
 }
 
 void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> failure) {
@@ -535,8 +542,7 @@ void ServiceRegistry::halt_running(Slot& at) {
 
 void ServiceRegistry::on_halted(Slot& at, LiveService::End end) {
   const bool is_restart = std::exchange(at.activity, Activity::idle) == Activity::restarting;
-  if (at.halted->program() != nullptr || is_exclusive_version(at.halted) ||
-      is_exclusive_version(at.candidate))
+  if (at.halted->program() != nullptr || runs_alone(at.halted) || runs_alone(at.candidate))
     at.halted->instance().kill_process();
   // A version that may still run stays mapped, and has no state to hand over.
   if (end != LiveService::End::halted) versions_.leak(std::move(at.halted));

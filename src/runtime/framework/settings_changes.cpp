@@ -9,7 +9,7 @@ bool can_apply_without_reload(const ServiceSlot& at, const ServiceSettings& sett
   if (!keeps_running || at.running->program() != nullptr) return false;
   const ServiceSettings& current = at.running->settings();
   return current.role == settings.role && current.exclusive == settings.exclusive &&
-         current.process == settings.process;
+         current.stateful == settings.stateful && current.process == settings.process;
 }
 
 }  // namespace

@@ -46,6 +46,7 @@ class HostInstance final : public ServiceInstance {
   void on_unexpected_exit(ExitHandler broken) override;
   void set_stop_timeout(std::chrono::milliseconds timeout) override { object_->stop_timeout = timeout; }
   void kill_process() override { host_->kill("did not stop in time"); }
+  [[nodiscard]] bool was_killed_at_stop() const override { return host_ && host_->was_killed_at_stop(); }
   void hold_timers(bool held) override { host_->hold_timers(held); }
   [[nodiscard]] bool is_finishing_timers() const override { return host_->is_finishing_timers(); }
   [[nodiscard]] const BackgroundReport* background() const override {

@@ -10,6 +10,7 @@
 
 #include "base/files/read_text.hpp"
 #include "base/threads/pool_job.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -89,6 +90,7 @@ LeftoverProcesses::Mark LeftoverProcesses::mark(const std::string& service) {
   services_[digest] = service;
   const std::uint64_t value = node_ | digest | (++starts_ & mark_start_bits);
   held_.insert(value);
+  waiting_.insert(value);
   return {new std::uint64_t(value), [this, alive = std::weak_ptr(alive_)](const std::uint64_t* held) {
             if (!alive.expired()) release(*held);
             delete held;
@@ -99,8 +101,22 @@ void LeftoverProcesses::release(std::uint64_t mark) {
   loop_.post_at(loop_.clock().now() + leftover_grace, [this, alive = std::weak_ptr(alive_), mark] {
     if (alive.expired()) return;
     held_.extract(mark);
+    waiting_.erase(mark);
     search();
   });
+}
+
+void LeftoverProcesses::find_predecessors(const Mark& mark, std::function<void(const std::string&)> done) {
+  run_on_pool(
+      loop_, alive_, [node = node_] { return find_marked_processes(node); },
+      [this, own = *mark, done = std::move(done)](const std::vector<Process>& marked) {
+        std::vector<std::string> names;
+        for (const Process& process : marked)
+          if ((process.mark & mark_service_bits) == (own & mark_service_bits) &&
+              !waiting_.contains(process.mark))
+            names.push_back(leftover_text(process));
+        done(names.empty() ? "" : names_text(names, max_named_leftovers));
+      });
 }
 
 void LeftoverProcesses::search() {

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -41,6 +42,10 @@ class LeftoverProcesses {
 
   /// Hold the result for as long as the service's process runs.
   [[nodiscard]] Mark mark(const std::string& service);
+  /// The process with this mark begins to work. Until then, it is nobody's predecessor.
+  void note_work(const Mark& mark) { waiting_.erase(*mark); }
+  /// `done` gets the live processes of the service's other starts, as in "redis-server (pid 812)"; empty if there are none.
+  void find_predecessors(const Mark& mark, std::function<void(const std::string& names)> done);
   /// One warning per service.
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
 
@@ -59,6 +64,7 @@ class LeftoverProcesses {
   std::uint64_t starts_;
   std::map<std::uint64_t, std::string> services_;  // by their part of a mark
   std::multiset<std::uint64_t> held_;
+  std::set<std::uint64_t> waiting_;  // held, and without `note_work`
   std::map<pid_t, Process> left_;
   Search search_ = Search::none;
   Executor::TimerId timer_ = 0;

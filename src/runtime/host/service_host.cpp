@@ -189,6 +189,36 @@ void ServiceHost::send_hello_response(Value greeting) {
                   });
     return;
   }
+  constexpr std::chrono::seconds longest_predecessor_wait{10};
+  if (launch_.is_stateful && mark_)
+    return await_predecessors(std::move(greeting), loop_.clock().now() + longest_predecessor_wait);
+  answer_hello(std::move(greeting));
+}
+
+/// Without a unit, nothing confirms that all processes of a stateful service have ended:
+///   1. The node crashes. The kernel kills the service's process, but not a database that this has started.
+///   2. The node starts again, and so does the service. Its process learns its data folder only from the response to `hello`.
+///   3. That waits while a process has the mark of an earlier start. After `until`, the start fails and is retried.
+void ServiceHost::await_predecessors(Value greeting, Instant until) {
+  auto found = [this, alive = alive_, greeting = std::move(greeting),
+                until](const std::string& names) mutable {
+    constexpr std::chrono::milliseconds pause{100};
+    if (!*alive || !mark_ || !calls_.contains(start_call_id)) return;
+    if (names.empty()) return answer_hello(std::move(greeting));
+    if (loop_.clock().now() >= until)
+      return on_response(
+          start_call_id,
+          fail(Errc::unavailable, "it is stateful, and processes of its previous start still run: " + names +
+                                      "; end them with kill"));
+    loop_.post_at(loop_.clock().now() + pause, [this, alive, kept = std::move(greeting), until]() mutable {
+      if (*alive && mark_) await_predecessors(std::move(kept), until);
+    });
+  };
+  launch_.leftovers->find_predecessors(mark_, std::move(found));
+}
+
+void ServiceHost::answer_hello(Value greeting) {
+  if (mark_) launch_.leftovers->note_work(mark_);
   hello_response_sent_ = true;
   channel_->send_response(*std::exchange(hello_id_, std::nullopt), std::move(greeting));
 }
@@ -522,11 +552,13 @@ void ServiceHost::write_log(const Value& params) {
   if (const Value& lost = params["lost_bytes"]; launch_.program && lost.kind() == Value::Kind::integer)
     return log_.warn(name(), "{} bytes of its output were dropped while the node was away or busy",
                      lost.as_int());
-  if (const Value& time = params["killed_after_ms"]; launch_.program && time.kind() == Value::Kind::integer)
+  if (const Value& time = params["killed_after_ms"]; launch_.program && time.kind() == Value::Kind::integer) {
+    was_killed_at_stop_ = true;
     return log_.warn(name(),
                      "its processes did not stop within {:g} s and were killed; raise timeouts.stop, or "
                      "check program.stop_signal",
                      static_cast<double>(time.as_int()) / 1000);
+  }
   // A line that the service's own settings ask for is written like its output.
   const bool is_wanted = params["wanted"] == Value(true) && log_.enabled(LogLevel::info);
   if (!message.is_string() || !(is_wanted || log_.enabled(level)) ||

@@ -64,7 +64,8 @@ struct HostLaunch {
   Role role = Role::operator_;      ///< of the service's own identity
   bool is_isolated = false;         ///< see call_cap.hpp
   bool promotes_late_calls = true;  ///< see late_calls.hpp
-  CallAudit* audit = nullptr;       ///< for refused and promoted calls
+  bool is_stateful = false;
+  CallAudit* audit = nullptr;  ///< for refused and promoted calls
   LeftoverProcesses* leftovers = nullptr;
   ProgramPorts* ports = nullptr;
   std::optional<ProgramStart> adopted{};  ///< the program has survived the previous node
@@ -107,6 +108,7 @@ class ServiceHost final : private HostListener {
   /// From now on the end of the process is expected.
   void expect_exit() noexcept { stopping_ = true; }
   [[nodiscard]] bool has_ended() const noexcept { return !end_reason_.empty(); }
+  [[nodiscard]] bool was_killed_at_stop() const noexcept { return was_killed_at_stop_; }
   /// As in LiveService. Does nothing unless the process has announced timers in `hello`.
   void hold_timers(bool held);
   [[nodiscard]] bool is_finishing_timers() const noexcept { return hold_id_ != 0 && !has_ended(); }
@@ -174,6 +176,8 @@ class ServiceHost final : private HostListener {
   void finish(std::string why);
   void fail_calls(const std::string& why);
   void send_hello_response(Value greeting);
+  void await_predecessors(Value greeting, Instant until);
+  void answer_hello(Value greeting);
   void call_exit_handler();
   void on_program_failed(const Value& params);
   void tick();
@@ -205,7 +209,8 @@ class ServiceHost final : private HostListener {
   std::optional<std::int64_t> check_id_;  // of the last health check
   std::int64_t hold_id_ = 0;              // of the request `hold_timers`, until its response
   bool has_timers_ = false;
-  bool was_ended_by_node_ = false;  // or by a limit
+  bool was_ended_by_node_ = false;   // or by a limit
+  bool was_killed_at_stop_ = false;  // by its runner
   Executor::TimerId timer_ = 0;
   bool stopping_ = false;
   bool connection_closed_ = false;  // the connection is closed

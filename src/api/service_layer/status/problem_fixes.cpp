@@ -20,7 +20,9 @@ struct DeploymentOutline {
   bool exists = false, is_rolling = false, has_stopped = false, can_roll_back = false, has_copies = false;
   bool is_rollback = false;  // its latest rollout is that of `deploy rollback`
   std::string file{};        // that of `deploy --file`
+  bool is_stateful = false;
   FixedNodes nodes{}, canaries{};
+  FixedNodes absent{};  // the holders of stateful copies that are off or forgotten
 
   static DeploymentOutline read(const Value& given) {
     const auto ids = [&given](const char* member) {
@@ -35,8 +37,10 @@ struct DeploymentOutline {
             .has_copies = given["has_copies"] == Value(true),
             .is_rollback = given["is_rollback"] == Value(true),
             .file = given["file"].is_string() ? given["file"].as_string() : "",
+            .is_stateful = given["is_stateful"] == Value(true),
             .nodes = ids("nodes"),
-            .canaries = ids("canaries")};
+            .canaries = ids("canaries"),
+            .absent = ids("absent")};
   }
 
   [[nodiscard]] bool is_on_one_of(const std::vector<std::string>& ids) const {
@@ -96,6 +100,23 @@ ProblemFix first_copy_fix(const Problem& problem, std::initializer_list<const ch
 ProblemFix resume_fix(const std::vector<std::string>& nodes) {
   return {fmt::format("p2p_admin resume {}", fmt::join(nodes, "; p2p_admin resume ")),
           "after the maintenance"};
+}
+
+ProblemFixes fixes_of_missing_data(const std::string& service, const std::string& node) {
+  return {{fmt::format("p2p_admin service restore {} FILE --node {}", service, node), "to restore a backup"},
+          {fmt::format("p2p_admin service accept-loss {} --node {}", service, node),
+           "to start it without its data"}};
+}
+
+ProblemFixes fixes_of_absent_holder(const std::string& service, const DeploymentOutline& deployment) {
+  if (deployment.absent.empty()) return {};
+  const std::string& node = *deployment.absent.begin();
+  return {{fmt::format("p2p_admin service restore {} FILE --node NODE", service),
+           "to restore a backup on another machine, if " + node + " does not return"},
+          {fmt::format("p2p_admin service move {0} --from {1} --node NODE && p2p_admin service accept-loss "
+                       "{0} --node NODE",
+                       service, node),
+           "to start it there without its data"}};
 }
 
 /// For the copies on the problem's own nodes.
@@ -203,8 +224,10 @@ class FixFinder {
       return {redeploy_fix(problem, deployment, "as a user who may deploy it on its machines")};
     if (problem.id.is(ProblemCode::service_runs_nowhere) || problem.id.is(ProblemCode::copies_missing))
       return of_missing_copies(problem, deployment);
+    if (problem.id.is(ProblemCode::stateful_copy_away)) return fixes_of_absent_holder(service, deployment);
     if (!problem.id.scope.machine || problem.nodes.empty()) return {};
-    ProblemFixes fixes;
+    ProblemFixes fixes = of_missing_data(problem);
+    if (!fixes.empty()) return fixes;
     if (problem.id.is(ProblemCode::service_waiting) && row != nullptr) fixes = of_dependency(*row);
     append_fixes(fixes, fixes_of_copies(problem, deployment));
     return fixes;
@@ -232,6 +255,18 @@ class FixFinder {
       return row.service == service && is_lack_of_variable(row.state.reason) &&
              std::ranges::any_of(row.nodes, is_wanted);
     });
+  }
+
+  /// Neither a reload nor a rollback starts a stateful copy that lacks its data.
+  [[nodiscard]] ProblemFixes of_missing_data(const Problem& problem) const {
+    ProblemFixes fixes;
+    for (const Problem& other : list_.summary)
+      for (const std::string& node : other.nodes)
+        if (other.id.is(ProblemCode::stateful_data_missing) &&
+            other.id.scope.service == problem.id.scope.service &&
+            (!problem.id.scope.machine || std::ranges::count(problem.nodes, node) > 0))
+          append_fixes(fixes, fixes_of_missing_data(other.id.scope.service, node));
+    return fixes;
   }
 
   /// For the copies of the service on these nodes that do not run.
@@ -263,7 +298,9 @@ class FixFinder {
                                                const DeploymentOutline& deployment) const {
     const std::string& service = problem.id.scope.service;
     const bool is_shortfall = problem.id.is(ProblemCode::copies_missing);
-    ProblemFixes fixes = of_stopped_copies(service, deployment.nodes);
+    ProblemFixes fixes = of_missing_data(problem);
+    if (fixes.empty()) fixes = of_stopped_copies(service, deployment.nodes);
+    append_fixes(fixes, fixes_of_absent_holder(service, deployment));
     std::vector<std::string> drained;
     for (const Problem& other : list_.summary)
       if (is_shortfall && other.id.is(ProblemCode::node_draining))
@@ -273,8 +310,9 @@ class FixFinder {
     if (!fixes.empty() || lacks_variable_on(service, deployment.nodes)) return fixes;
     // A copy that is starting may be loading its data, which a move or a removal would leave behind.
     if (std::ranges::count(list_.starting, service) > 0) return fixes;
-    fixes.push_back(deploy_fix(service, deployment, "--node NODES",
-                               "to select other machines, if you cannot start or add matching ones"));
+    if (!deployment.is_stateful)
+      fixes.push_back(deploy_fix(service, deployment, "--node NODES",
+                                 "to select other machines, if you cannot start or add matching ones"));
     if (deployment.is_rolling) return fixes;
     fixes.push_back(is_shortfall
                         ? deploy_fix(service, deployment, "--same-nodes --copies N", "to keep fewer copies")

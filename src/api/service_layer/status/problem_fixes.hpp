@@ -1,5 +1,5 @@
 // The commands that end a problem of a service, a deployment or a drained machine. They can be run as they are, once the
-// placeholders FOLDER, NODES and N are filled in. tests/network/advice_test.py runs each of them.
+// placeholders FOLDER, FILE, NODE, NODES and N are filled in. tests/network/advice_test.py runs each of them.
 //
 // Pure. Threads: any.
 #pragma once

@@ -71,6 +71,23 @@ Result<void> check_program(const ClusterContext& self, const DeploymentTable& ta
   return check_relay_is_free(next, table);
 }
 
+Result<void> check_stateful_survives(const ClusterContext& self, const Deployment& next,
+                                     const FleetNodes& nodes) {
+  if (std::ranges::count(next.stateful_packages, next.rollout.package) == 0 || next.rollout.is_rolling_back)
+    return {};
+  for (const FleetNode& node : nodes) {
+    const bool may_write = self.leadership.is_networked()
+                               ? std::ranges::count(self.leadership.coordinators(), node.id) > 0
+                               : !node.is_off;
+    if (node.row.level() < stateful_level && (may_write || next.rollout.find(node.id) != nullptr))
+      return fail(
+          Error(Errc::conflict,
+                "service.toml: p2p_admin on " + node.id + " is too old for 'stateful'; nothing was changed")
+              .with("hint", "upgrade all coordinators and the selected nodes; in local mode, all nodes"));
+  }
+  return {};
+}
+
 /// An older writer would grant longer leases than its successor waits for.
 Result<void> permit_failover(const ClusterContext& self, const DeploymentTable& table, const Deployment& next,
                              bool is_dry_run) {

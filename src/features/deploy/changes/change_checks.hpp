@@ -29,5 +29,8 @@ void add_format_warnings(const ClusterContext& self, const DeploymentTable& tabl
 /// Explains when an exclusive service stops, and when it is replaced.
 void add_failover_warnings(const ClusterContext& self, const Deployment& next,
                            std::vector<std::string>& warnings);
+/// Any coordinator may become the writer, and an older one would move a stateful copy away from its data.
+[[nodiscard]] Result<void> check_stateful_survives(const ClusterContext& self, const Deployment& next,
+                                                   const FleetNodes& nodes);
 
 }  // namespace p2p

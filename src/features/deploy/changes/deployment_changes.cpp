@@ -275,6 +275,7 @@ Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& pla
       !checked)
     return fail(checked.error());
   if (auto checked = check_program(node_, table, planned, nodes); !checked) return fail(checked.error());
+  if (auto checked = check_stateful_survives(node_, planned, nodes); !checked) return fail(checked.error());
   std::vector<std::string> warnings = warn_of_copies(planned, nodes);
   if (auto other = other_file_warning(table.find(planned.service), planned);
       other && !planned.rollout.is_rollback)
@@ -297,6 +298,10 @@ std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& nex
   std::vector<std::string> all;
   if (auto disabled = disabled_copies_warning(next, nodes)) all.push_back(*std::move(disabled));
   if (auto waiting = release_warning(next, nodes)) all.push_back(*std::move(waiting));
+  if (next.is_stateful() && next.copies && next.copies->replace_unhealthy.count() > 0)
+    all.push_back(next.service +
+                  " is stateful, so --replace-unhealthy has no effect; to restart an unhealthy copy "
+                  "in place, set restart.if_unhealthy_for in service.toml");
   if (auto gap = gap_warning(current, next, claimed)) all.push_back(*std::move(gap));
   std::ranges::move(program_warnings(current, next, claimed), std::back_inserter(all));
   std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));

@@ -55,9 +55,10 @@ void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted&
   if (slot == nullptr || keeper_.report(name).package.empty()) return;
   const bool is_program = slot->running != nullptr && slot->running->settings().process.program &&
                           !slot->running->settings().exclusive;
-  const bool is_replaced = deployment.move_of(node_.facts.node_id) == CopyMove::stopping ||
-                           (wanted.kind == Wanted::Kind::nothing && !deployment.is_exclusive() &&
-                            (deployment.copies || is_program || stopped_.contains(name)));
+  const bool is_replaced =
+      deployment.move_of(node_.facts.node_id) == CopyMove::stopping ||
+      (wanted.kind == Wanted::Kind::nothing && !deployment.is_exclusive() &&
+       (deployment.copies || is_program || deployment.is_stateful() || stopped_.contains(name)));
   if (!is_replaced && stopped_.erase(name) > 0) node_.loader.force_load(name);
   if (!is_replaced || slot->status != ServiceStatus::running || !slot->is_idle() ||
       node_.loader.is_busy(name))

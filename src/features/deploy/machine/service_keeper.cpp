@@ -306,6 +306,8 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.name = loaded.name;
   report.why_shared = loaded.why_shared;
   if (loaded.late_traffic_at > service.wanted_since) report.late_traffic = loaded.late_traffic;
+  if (hooks_.kill_since)
+    report.killed = hooks_.kill_since(loaded.name.empty() ? name : loaded.name, service.wanted_since);
   add_readiness(service, loaded, report);
   return report;
 }

@@ -81,6 +81,8 @@ class ServiceKeeper final : public StoreProblems {
     /// As in ServiceLoader.
     std::function<void(const std::string& service)> expect_change;
     std::function<void(const std::string& service, Done done)> check_health;
+    /// As in LiveVersions.
+    std::function<std::string(const std::string& service, Instant since)> kill_since{};
   };
 
   ServiceKeeper(Executor& loop, Log& log, ServiceVersions& versions, Hooks hooks)

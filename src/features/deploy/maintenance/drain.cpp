@@ -12,7 +12,7 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
     const ServiceReport report = node_.report(deployment.service);
     if (report.readiness() == Readiness::disabled) continue;
     const bool is_held = deployment.epochs.contains(node_.id);
-    if (is_held)
+    if (is_held && !deployment.is_stateful())
       services_.try_emplace(deployment.service, Leaving{now, deployment.canaries.contains(node_.id)});
     has_services = has_services || is_held || report.is_up || !report.wanted.empty();
   }
@@ -126,7 +126,7 @@ std::vector<NodeDrain::Move> Drain::moves(const DeploymentTable& table, Instant 
   if (phase_ == Phase::refused) return all;
   for (const auto& [service, leaving] : services_)
     if (const Deployment* const deployment = table.find(service);
-        deployment != nullptr && deployment->has_number())
+        deployment != nullptr && deployment->has_number() && !deployment->is_stateful())
       all.push_back(move_of(*deployment, leaving, now));
   // Clients of earlier releases wait only while a copy is moving.
   if (all.empty() && phase_ == Phase::asking)

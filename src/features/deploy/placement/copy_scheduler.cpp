@@ -7,7 +7,9 @@
 #include <fmt/ranges.h>
 
 #include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "model/rights.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 
@@ -63,10 +65,13 @@ void CopyScheduler::replace_copies(FleetNodes& nodes, Instant now) {
 }
 
 void CopyScheduler::add_problems(std::vector<FeatureProblem>& all) const {
-  if (table_.snapshot().last_epoch == 0 || !node_.leadership.is_leader())
+  const bool has_stateful = std::ranges::any_of(table_.snapshot().deployments, &Deployment::is_stateful);
+  if ((table_.snapshot().last_epoch == 0 && !has_stateful) || !node_.leadership.is_leader())
     return;  // only the leader has recent reports
   const FleetNodes nodes = fleet_.nodes();
   for (const Deployment& deployment : table_.snapshot().deployments) {
+    if (const std::vector<std::string> absent = absent_holders(deployment, nodes); !absent.empty())
+      all.push_back(make_problem(ProblemCode::stateful_copy_away, {deployment.service, names_text(absent)}));
     if (const std::string text = placer_.shortfall(deployment, nodes, node_.clock.now()); !text.empty())
       all.push_back(make_problem(ProblemCode::copies_missing, {deployment.service, text}));
     if (deployment.copies && deployment.copies->credential &&

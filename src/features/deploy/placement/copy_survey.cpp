@@ -59,12 +59,12 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
   Availability all;
   for (const Deployment& deployment : table.deployments) {
     if (deployment.package.empty()) continue;
-    ServiceCopies& service =
-        all.services.emplace_back(ServiceCopies{.service = deployment.service,
-                                                .can_move = deployment.has_number(),
-                                                .is_exclusive = deployment.is_exclusive(),
-                                                .failover = deployment.failover().setting,
-                                                .is_stateful = deployment.is_stateful()});
+    ServiceCopies& service = all.services.emplace_back(
+        ServiceCopies{.service = deployment.service,
+                      .can_move = deployment.has_number() && !deployment.is_stateful(),
+                      .is_exclusive = deployment.is_exclusive(),
+                      .failover = deployment.failover().setting,
+                      .is_stateful = deployment.is_stateful()});
     if (deployment.copies) {
       service.among = deployment.copies->among;
       service.credential = deployment.copies->credential;
@@ -82,8 +82,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
         service.copies.back().has_data = node.has_data(deployment);
         service.copies.back().awaits_data =
             service.is_stateful && deployment.had_data_on(node.id) && !node.has_data(deployment);
-        service.copies.back().is_deselected =
-            service.among && node.neighbours.empty() && !service.among->matches(node.row);
+        service.copies.back().is_deselected = service.among && !service.is_stateful &&
+                                              node.neighbours.empty() && !service.among->matches(node.row);
         if (const ServiceReport* const own = node.report(deployment.service);
             own != nullptr && node.responds())
           service.is_warming_up =

@@ -84,6 +84,42 @@ void limit_ailing(std::vector<CopySite>& sites) {
     if (site.state == ailing && std::exchange(is_busy, true)) site.state = unready;
 }
 
+/// The copies of a stateful service stay where they are, whatever happens to them or to their machines. Only those that have
+/// never been placed, or that an administrator has given up, are added.
+std::optional<Deployment> add_stateful_copies(Deployment deployment, FleetNodes& fleet,
+                                              const CopyWatch::IsAllowed& is_allowed) {
+  std::vector<std::string> holders = deployment.select.exact_ids();
+  const std::size_t held = holders.size();
+  const bool had_moves = !std::exchange(deployment.moves, {}).empty();
+  const bool must_be_direct = deployment.has_number() && needs_direct_nodes(deployment, fleet);
+  std::vector<CopySite> sites;
+  for (const std::string& id : holders) {
+    const FleetNode* const node = find_node(fleet, id);
+    sites.push_back(
+        {.id = id, .folder = node != nullptr ? node->folder : "", .state = CopySite::State::running});
+  }
+  for (const FleetNode& node : fleet)
+    if (std::ranges::count(holders, node.id) == 0 && can_take_copy(node) && can_run(node, deployment) &&
+        !(must_be_direct && node.row.dials_out) && deployment.candidates().matches(node.row) &&
+        !deployment.was_moved_from(node.id) && is_allowed(node.id))
+      sites.push_back(CopySite::of(node, deployment.service, CopySite::State::free));
+  std::vector<std::string> placed;
+  if (deployment.has_number())
+    placed = place_copies(*deployment.copies, std::move(sites)).holders;
+  else
+    std::ranges::transform(sites, std::back_inserter(placed), &CopySite::id);
+  for (FleetNode& node : fleet) {
+    if (std::ranges::count(placed, node.id) == 0 || std::ranges::count(holders, node.id) > 0) continue;
+    holders.push_back(node.id);
+    add_holder(deployment, node);
+    if (deployment.has_number()) ++node.copies;
+  }
+  if (holders.size() == held && !had_moves) return std::nullopt;
+  std::ranges::sort(holders);
+  deployment.select = selector_of_ids(std::move(holders));
+  return deployment;
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------- one copy
@@ -379,6 +415,10 @@ Deployment CopyWatch::with_holders(Deployment deployment, PlacedCopies placed, F
 
 std::optional<Deployment> CopyWatch::advance(const Deployment& deployment, FleetNodes& fleet,
                                              const IsAllowed& is_allowed, Instant now) {
+  if (deployment.is_stateful()) {
+    *this = CopyWatch();
+    return add_stateful_copies(deployment, fleet, is_allowed);
+  }
   const Copies& copies = *deployment.copies;
   if (deployed_at_ != deployment.at) failures_.clear();
   deployed_at_ = deployment.at;

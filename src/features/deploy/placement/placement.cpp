@@ -74,6 +74,7 @@ bool can_run(const FleetNode& node, const Deployment& deployment) {
   if (node.row.level() < release_command_level &&
       std::ranges::any_of(deployment.live_programs(), has_release))
     return false;
+  if (node.row.level() < stateful_level && deployment.is_stateful()) return false;
   if (deployment.has_short_failover()) return node.row.level() >= databases_level;
   return knows_copies(node) && (node.row.level() >= programs_level || deployment.live_programs().empty());
 }

@@ -14,6 +14,7 @@
 #include "deploy/plans/plan_nodes.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/releases/release_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "fleet/broadcast.hpp"
@@ -245,6 +246,8 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   if (request.program) next.programs[request.package] = *request.program;
   if (std::ranges::count(request.settings, stop_first_setting) > 0)
     next.stop_first_packages = {request.package};
+  if (request.is_stateful || std::ranges::count(request.settings, stateful_setting) > 0)
+    next.stateful_packages = {request.package};
   const std::vector<std::string> matching = ids_of(*chosen, [](const FleetNode&) { return true; });
   if (next.copies && !is_canary) chosen = choose_holders(current, next, fleet);
   if (!chosen) return fail(chosen.error());
@@ -271,6 +274,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     next.select = settled(select, *chosen, fleet);
     next.by_labels = label_selector(select, fleet);
   }
+  if (next.is_stateful() && !is_canary) pin_stateful_copies(next, fleet);
   if (current != nullptr && (is_canary || keeps_selection))
     next.asked = current->asked;
   else
@@ -291,6 +295,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     return fail(checked.error());
   next = begin_rollout(current, std::move(next));
   if (auto planned = plan_release(current, next, fleet); !planned) return fail(planned.error());
+  if (auto checked = check_copies_have_data(current, next, fleet); !checked) return fail(checked.error());
   if (!keeps_selection) next.note_choice(matching, is_claimable(request.select));
   remember_file(request, next);
   forget_unused_programs(next);
@@ -323,6 +328,7 @@ Result<Deployment> plan_removal(const Deployment& current, const FleetNodes& fle
   next.programs = current.programs;
   keep_data_record(current, next);
   if (current.active_release() != nullptr) next.release = current.release;
+  keep_stateful_record(current, next);
   return next;
 }
 

@@ -34,6 +34,7 @@ constexpr std::pair<std::string_view, int> new_setting_keys[] = {
     {"vars.*.type", var_types_level},
     {"promote_late_calls", late_calls_level},
     {"restart.if_unhealthy_for", unhealthy_restarts_level},
+    {"stateful", stateful_level},
     {"start=debug", late_calls_level}};
 
 bool has_setting(const TomlNode& table, std::string_view key) {
@@ -60,9 +61,11 @@ std::vector<std::string> new_settings_of(std::string_view service_toml) {
   const Result<TomlNode> settings = read_toml(service_toml);
   for (const auto& [key, level] : new_setting_keys)
     if (settings && has_setting(*settings, key)) used.emplace_back(key);
-  if (const TomlNode* const flag = settings ? settings->find("exclusive") : nullptr;
-      flag != nullptr && flag->value == Value(true))
-    used.emplace_back(exclusive_setting);
+  for (const std::string_view setting : {exclusive_setting, stateful_setting})
+    if (const TomlNode* const flag =
+            settings ? settings->find(setting.substr(0, setting.find('='))) : nullptr;
+        flag != nullptr && flag->value == Value(true))
+      used.emplace_back(setting);
   if (settings && has_setting(*settings, stop_first_setting)) used.emplace_back(stop_first_setting);
   return used;
 }

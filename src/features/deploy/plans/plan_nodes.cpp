@@ -8,6 +8,7 @@
 
 #include "deploy/placement/placement.hpp"
 #include "deploy/plans/program_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 
 namespace p2p {
@@ -25,8 +26,14 @@ Result<NodesInPlan> choose_holders(const Deployment* current, Deployment& next, 
   std::vector<CopySite> sites;
   std::vector<std::string> ids;
   const bool must_be_direct = next.has_number() && needs_direct_nodes(next, fleet);
+  if (current != nullptr && (current->is_stateful() || next.is_stateful()))
+    sites = sites_with_data(*current, next, fleet);
+  for (const CopySite& site : sites) ids.push_back(site.id);
+  const std::vector<std::string> staying = ids;
   for (const FleetNode& node : fleet) {
     if (!node.is_expected() || !can_run(node, next) || !next.candidates().matches(node.row)) continue;
+    if (std::ranges::count(staying, node.id) > 0 || (current != nullptr && is_outdated_on(*current, node.id)))
+      continue;
     if (must_be_direct && node.row.dials_out) continue;
     ids.push_back(node.id);
     const bool holds = current != nullptr && current->is_placed_on(node.row);
@@ -42,7 +49,15 @@ Result<NodesInPlan> choose_holders(const Deployment* current, Deployment& next, 
         Errc::conflict,
         "copies: every selected node is off, drained or runs an older p2p_admin; nothing was changed");
   NodesInPlan chosen;
-  for (const std::string& id : ids) chosen.push_back(find_node(fleet, id));
+  std::ranges::sort(ids);
+  for (const std::string& id : ids)
+    if (const FleetNode* const node = find_node(fleet, id)) chosen.push_back(node);  // or it is forgotten
+  if (chosen.empty())
+    return fail(
+        Error(Errc::conflict,
+              fmt::format("{} is stateful, and its data is on {}, which is forgotten; nothing was changed",
+                          next.service, fmt::join(ids, ", ")))
+            .with("hint", "p2p_admin status says how to start it on another machine"));
   next.select = selector_of_ids(std::move(ids));
   return chosen;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "deploy/plans/plan_nodes.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollback_steps.hpp"
 #include "deploy/rollouts/rollout.hpp"
 
@@ -123,6 +124,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
   std::vector<Deployment::Release> older = next.history;
   next = begin_rollout(&current, std::move(next));
   next.history = std::move(older);  // a further rollback continues from there
+  if (auto checked = check_copies_have_data(&current, next, fleet); !checked) return fail(checked.error());
   return next;
 }
 

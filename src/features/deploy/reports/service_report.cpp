@@ -91,6 +91,7 @@ Value ServiceReport::to_value() const {
   if (!late_traffic.empty()) value.set("late_traffic", late_traffic);
   if (!proxy_failure.empty()) value.set("proxy_failure", proxy_failure);
   if (release) value.set("release", to_stored(*release));
+  if (!killed.empty()) value.set("killed", killed);
   if (is_program) value.set("program", true);
   if (is_recovering) value.set("recovering", true);
   if (!readiness_detail.empty()) value.set("readiness_detail", readiness_detail);
@@ -131,7 +132,8 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .is_recovering = value["recovering"].get<bool>(),
         .late_traffic = value["late_traffic"].get<std::string>().substr(0, 500),
         .proxy_failure = value["proxy_failure"].get<std::string>().substr(0, 500),
-        .release = release_run_in(value["release"])};
+        .release = release_run_in(value["release"]),
+        .killed = value["killed"].get<std::string>().substr(0, 500)};
   } catch (const Error& error) {  // of Value, for a member of another type
     return fail(error);
   }

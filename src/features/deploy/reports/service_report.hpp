@@ -62,6 +62,9 @@ struct ServiceReport {
   std::string late_traffic{};   ///< a warning about a version that was replaced since this deployment began
   std::string proxy_failure{};  ///< as in ProgramListings
   std::optional<ReleaseRun> release{};  ///< that this node runs, until the table has its outcome
+  // Only of stateful services.
+  /// A warning that a version was killed at `timeouts.stop` since this deployment began.
+  std::string killed{};
 
   /// For an earlier release, as far as its other members tell.
   [[nodiscard]] Readiness readiness() const;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "deploy/data/data_record.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollback_steps.hpp"
 
 namespace p2p {
@@ -348,6 +349,7 @@ Deployment begin_rollout(const Deployment* current, Deployment next) {
     for (const std::string& package : current->stop_first_packages)
       if (std::ranges::count(next.stop_first_packages, package) == 0)
         next.stop_first_packages.push_back(package);
+    keep_stateful_record(*current, next);
   }
   if (next.before) next.history = history_before(next, *next.before);
   Rollout& rollout = next.rollout;

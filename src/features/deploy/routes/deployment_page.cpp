@@ -105,6 +105,7 @@ DeployedNode node_page(const Deployment& deployment, const FleetNode& node) {
     row.edits = text_or_null(report->edits);
     row.why_shared = text_or_null(report->why_shared);
     row.late_traffic = text_or_null(report->late_traffic);
+    row.killed = text_or_null(report->killed);
     if (!node.is_off)
       row.unready_reason =
           node.is_silent ? "the node does not respond" : text_or_null(report->unready_reason());
@@ -204,7 +205,8 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
   if (present >= wanted || (copies.count == 0 && older.empty() && placed >= wanted)) return {};
   parts.push_back(fmt::format("{} of {} {} {}", present, wanted, wanted == 1 ? "copy" : "copies",
                               deployment.is_rolling() ? "placed" : "running"));
-  if (std::min(able, placed) < copies.count) parts.emplace_back("too few matching machines are available");
+  if ((deployment.is_stateful() ? placed : std::min(able, placed)) < copies.count)
+    parts.emplace_back("too few matching machines are available");
   const auto shares_folder = [&](const FleetNode& node) {
     return !node.neighbours.empty() && copies.among.matches(node.row);
   };

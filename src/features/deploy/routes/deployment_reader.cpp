@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/routes/deployment_page.hpp"
 #include "deploy/table/deployment_definition.hpp"
 
@@ -31,6 +32,8 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
   Object all;
   for (Deployment deployment : table_.snapshot().deployments) {
     if (deployment.package.empty() && !deployment.is_rolling()) continue;
+    std::vector<std::string> absent;
+    if (deployment.is_stateful()) absent = absent_holders(deployment, fleet_.nodes());
     deployment.select = indexed_selector(std::move(deployment.select));
     Array placed, canaries;
     for (const NodeRow& node : nodes)
@@ -43,6 +46,8 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
                            {"can_roll_back", can_roll_back(deployment)},
                            {"has_copies", deployment.copies.has_value()},
                            {"file", deployment.file()},
+                           {"is_stateful", deployment.is_stateful()},
+                           {"absent", Array(absent.begin(), absent.end())},
                            {"nodes", std::move(placed)},
                            {"canaries", std::move(canaries)}});
   }

@@ -89,6 +89,11 @@ constexpr std::array deployment_request_fields{
                                      "The node sets it from `select.where`")
         .items(0, NodeSelector::max_terms)
         .omit_empty(),
+    field<&DeploymentRequest::is_stateful>(
+        "stateful",
+        "The package has `stateful = true`. A coordinator that would ignore that "
+        "setting refuses this member")
+        .omit_empty(),
     field<&DeploymentRequest::is_dry_run>("dry_run",
                                           "Return the deployment that would result, and change nothing")};
 constinit const DocumentType DeploymentRequest::document = document_type<DeploymentRequest>(

@@ -37,7 +37,7 @@ struct DeploymentRequest {
   std::optional<ProgramFacts> program{};
   std::string service_toml{};
   std::string file{};  ///< the file that was packed as service.toml
-  bool is_whole = false;
+  bool is_whole = false, is_stateful = false;
   std::vector<std::string> where{};  ///< the conditions from which `select.among` was made
 
   [[nodiscard]] Result<void> validate() const;

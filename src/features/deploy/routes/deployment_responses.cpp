@@ -51,6 +51,8 @@ constexpr std::array deployed_node_fields{
         "late_traffic",
         "A warning that the program's old version still got requests at the end of its `linger`")
         .omit_empty(),
+    field<&DeployedNode::killed>("killed", "A warning that the stateful copy was killed at `timeouts.stop`")
+        .omit_empty(),
     field<&DeployedNode::epoch>("epoch", "Of this copy; later placements have higher ones").omit_empty(),
     field<&DeployedNode::step>("step").omit_empty(),
     field<&DeployedNode::before>("before").when<&DeployedNode::step>(),

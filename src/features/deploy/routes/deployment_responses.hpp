@@ -23,7 +23,7 @@ struct DeployedNode {
   std::string state{};
   std::optional<std::string> error{};
   bool is_pending = false, is_ready = false;
-  std::optional<std::string> edits{}, unready_reason{}, why_shared{}, late_traffic{};
+  std::optional<std::string> edits{}, unready_reason{}, why_shared{}, late_traffic{}, killed{};
   bool is_silent = false;
   std::optional<std::uint64_t> epoch{};
   std::optional<std::size_t> step{};  ///< none: it has no part in the rollout

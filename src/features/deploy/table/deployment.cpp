@@ -148,15 +148,21 @@ std::vector<const ProgramFacts*> Deployment::live_programs() const {
 bool Deployment::stops_first(std::string_view version) const {
   if (const auto program = programs.find(version); program != programs.end())
     return program->second.stops_first;
-  return is_exclusive() || std::ranges::count(stop_first_packages, version) > 0;
+  return is_exclusive() || std::ranges::count(stop_first_packages, version) > 0 ||
+         std::ranges::count(stateful_packages, version) > 0;
 }
 
 bool Deployment::is_stateful() const {
+  if (stateful_packages.empty()) return false;
   const std::vector<std::string> live = live_packages();
   return std::ranges::find_first_of(live, stateful_packages) != live.end();
 }
 
 bool Deployment::had_data_on(std::string_view node) const { return std::ranges::count(data_nodes, node) > 0; }
+
+bool Deployment::was_moved_from(std::string_view node) const {
+  return std::ranges::count(moved_from, node) > 0 && is_stateful();
+}
 
 bool Deployment::stops_first() const {
   return std::ranges::any_of(live_packages(), [this](const std::string& each) { return stops_first(each); });
@@ -287,6 +293,7 @@ std::vector<std::string> DeploymentTable::skipped_packages() const {
 }
 
 Wanted wanted_on(const Deployment& deployment, const NodeRow& node, const NodeRows& neighbours) {
+  if (deployment.was_moved_from(node.id) && neighbours.empty()) return {Wanted::Kind::nothing, {}};
   const Rollout& rollout = deployment.rollout;
   const bool is_partial =
       (deployment.is_rolling() && !rollout.is_rolling_back) || rollout.status == RolloutStatus::failed;

@@ -172,6 +172,8 @@ struct Deployment {
   std::vector<std::string>
       data_lost_on{};  ///< those of them whose copy has since started with an empty folder
   std::vector<std::string> data_left_on{};  ///< those of them whose copy was replaced by one on another node
+  /// The nodes from which an administrator has moved a stateful copy. Their data is outdated, so they get no copy.
+  std::vector<std::string> moved_from{};
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -219,6 +221,7 @@ struct Deployment {
   /// Whether one of `live_packages` has stateful = true.
   [[nodiscard]] bool is_stateful() const;
   [[nodiscard]] bool had_data_on(std::string_view node) const;
+  [[nodiscard]] bool was_moved_from(std::string_view node) const;
   /// What a version on trial is rolled back to; none if it is the first one.
   [[nodiscard]] std::optional<Before> before_trial() const;
   /// The time that is added to the limits of rollouts and moves. It is zero unless the service is a program.

@@ -87,7 +87,8 @@ Reboot::Machine NodeDetached::machine() {
               if (!node_.is_stopping) done();
             });
           },
-      .resume_programs = [this] { node_.services.program_shutdown().resume_programs(); }};
+      .resume_programs = [this] { node_.services.program_shutdown().resume_programs(); },
+      .kills_since = [this](Instant since) { return node_.services.versions().kills_since(since); }};
 }
 
 /// Whoever sees the end of the patch also sees the new facts.

@@ -273,8 +273,11 @@ void Reboot::drain() {
 /// Their own timeouts limit this step, so it does not count against the job's.
 void Reboot::stop_programs(const std::string& line) {
   is_busy_ = true;
-  machine_.stop_programs([this, line, began = elapsed_ms()] {
+  machine_.stop_programs([this, line, began = elapsed_ms(), since = clock_.now()] {
     record_.limit_ms += elapsed_ms() - began;
+    if (machine_.kills_since)
+      for (const auto& [service, warning] : machine_.kills_since(since))
+        record_.warnings.push_back(service + ": " + warning);
     record_reboot(line);
   });
 }

@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 
 #include <system/detached_commands.hpp>
@@ -60,6 +61,8 @@ class Reboot {
     /// As in ProgramShutdown. `done` may run inside the call.
     std::function<void(const std::function<void()>& done)> stop_programs = [](const auto& done) { done(); };
     std::function<void()> resume_programs = [] {};
+    /// As in LiveVersions.
+    std::function<std::map<std::string, std::string>(Instant since)> kills_since{};
   };
 
   /// `saved`: the last record that was saved, or null.

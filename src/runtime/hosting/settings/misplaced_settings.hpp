@@ -14,6 +14,7 @@ namespace p2p {
                          "the setting, move it above the first [table] of service.toml");
   };
   warn_if(!settings.exclusive && settings.config["exclusive"] == Value(true), "exclusive");
+  warn_if(!settings.stateful && settings.config["stateful"] == Value(true), "stateful");
   warn_if(!settings.interchangeable && settings.config["interchangeable"] == Value(true), "interchangeable");
   warn_if(settings.vars.empty() && settings.config["vars"].is_object(), "vars");
   warn_if(settings.events.empty() && settings.config["events"].is_object(), "events");

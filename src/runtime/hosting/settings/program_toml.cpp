@@ -221,8 +221,8 @@ ServiceSettings program_defaults() {
 }
 
 void read_program(TomlReader& reader, const TomlNode& node, const std::string& path, ServiceSettings& into) {
-  for (const char* key :
-       {"vars", "timeouts", "limits", "health", "restart", "isolation", "exclusive", "enabled", "python"})
+  for (const char* key : {"vars", "timeouts", "limits", "health", "restart", "isolation", "exclusive",
+                          "stateful", "enabled", "python"})
     if (const TomlNode* found = node.find(key))
       reader.add_error(found->key_position,
                        fmt::format("{}.{}: this is a top-level key; move it above [program]", path, key));
@@ -250,7 +250,8 @@ void complete_program(TomlReader& reader, const TomlNode& file, ServiceSettings&
     reader.add_error(limit->key_position,
                      "program.release_timeout: the program has no release command; add `release`");
   check_program_variables(reader, file, settings, program);
-  settings.reload = program.auto_port && !settings.exclusive ? ReloadMode::overlap : ReloadMode::stop_first;
+  const bool may_overlap = program.auto_port && !settings.exclusive && !settings.stateful;
+  settings.reload = may_overlap ? ReloadMode::overlap : ReloadMode::stop_first;
 }
 
 std::vector<std::string> variables_named_in(std::string_view text) {

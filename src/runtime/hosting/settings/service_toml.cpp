@@ -320,6 +320,7 @@ constexpr Key<ServiceSettings> keys[] = {
     {"restart", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, restart_keys, s.restart); }},
     {"interchangeable", [](auto& r, auto& n, auto& p, auto& s) { s.interchangeable = r.flag(n, p); }},
     {"exclusive", [](auto& r, auto& n, auto& p, auto& s) { s.exclusive = r.flag(n, p); }},
+    {"stateful", [](auto& r, auto& n, auto& p, auto& s) { s.stateful = r.flag(n, p); }},
     {"health", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, health_keys, s.health); }},
     {"limits", [](auto& r, auto& n, auto& p, auto& s) { r.table(n, p, limit_keys, s.process.limits); }},
     {"env", [](auto& r, auto& n, auto& p, auto& s) { s.process.env = variables(r, n, p); }},
@@ -358,14 +359,15 @@ HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std:
                      "restart.if_unhealthy_for: needs periodic checks; remove it, or raise health.interval");
   if (reader.reason()) return failed_step(*std::move(reader.reason()));
   if (settings.process.is_debugged) prepare_debugging(settings);
-  if (!settings.exclusive) return settings;
+  if (!settings.exclusive && !settings.stateful) return settings;
   if (parsed->find("isolation") == nullptr) settings.process.own_process = true;
   if (parsed->find("reload") == nullptr) settings.reload = ReloadMode::stop_first;
   const bool overlaps = settings.reload == ReloadMode::overlap || settings.reload == ReloadMode::pause;
   if (overlaps || !settings.process.own_process || settings.process.manual)
     return failed_step("settings",
-                       std::string("exclusive: the node must start the service in a separate process, and "
-                                   "stop the old version first; remove ") +
+                       std::string(settings.exclusive ? "exclusive" : "stateful") +
+                           ": the node must start the service in a separate process, and "
+                           "stop the old version first; remove " +
                            (overlaps                  ? "`reload`"
                             : settings.process.manual ? "`start`"
                                                       : "`isolation`"),

@@ -32,7 +32,13 @@ def _zero_or_milliseconds(seconds: float | None) -> int | None:
 def _package_members(folder: ServiceFolder, package: Package) -> Document:
     is_large = package.size > SMALL_PACKAGE_BYTES or len(folder.entries) > _SMALL_PACKAGE_ENTRIES
     return without_none(service=folder.name, package=package.sha256, service_toml=folder.settings or None,
-                        settings=["large_package"] if is_large else None)
+                        settings=["large_package"] if is_large else None, stateful=_is_stateful(folder) or None)
+
+
+def _is_stateful(folder: ServiceFolder) -> bool:
+    with contextlib.suppress(tomllib.TOMLDecodeError, RecursionError):  # the nodes report it
+        return tomllib.loads(folder.settings.removeprefix("\ufeff")).get("stateful") is True
+    return False
 
 
 def _may_be_program(folder: ServiceFolder) -> bool:
@@ -88,6 +94,9 @@ async def _plan_package(session: Session, body: Document, package: Package) -> D
     try:
         return await _plan(session, "/deployments", body)
     except InvalidParams as error:
+        if body.get("stateful") and error.message.startswith(("stateful:", "service_toml:")):
+            error.add_note("the coordinator is too old for `stateful` in service.toml; upgrade it first")
+            raise
         if not error.message.startswith("service_toml:") or not body.pop("service_toml", None):
             raise
     await upload(session, package)
@@ -176,3 +185,26 @@ async def remove_deployment(session: Session, /, name: str, *, detach: bool = Fa
     milliseconds(timeout)
     state = deployment_of((await session.send(Request("DELETE", path_of("deployments", name)))).document)
     return report_gaps(state if detach else await follow(session, state, timeout, None), require_all)
+
+
+async def _change_copy(session: Session, name: str, verb: str, body: Document, dry_run: bool) -> Deployment:
+    path = path_of("deployments", name, verb)
+    plan = deployment_of(await session.post(path, body | {"dry_run": True}, is_idempotent=True))
+    for text in member(plan.raw, "warnings", list):
+        warn(str(text))
+    return plan if dry_run else deployment_of(await session.post(path, body))
+
+
+async def accept_loss(session: Session, /, name: str, node: str, *, dry_run: bool = False) -> Deployment:
+    """Gives up the service's data on that machine, so that a stateful copy may start with an empty folder."""
+    if not dry_run:
+        session.check_unprotected("accept_loss")
+    return await _change_copy(session, name, "accept-loss", {"node": node}, dry_run)
+
+
+async def move_copy(session: Session, /, name: str, node: str, *, source: str | None = None,
+                    dry_run: bool = False) -> Deployment:
+    """Places the stateful copy of `source` on `node`, without its data. It starts there when its data folder has files."""
+    if not dry_run:
+        session.check_unprotected("move_copy")
+    return await _change_copy(session, name, "move", {"node": node} | ({"from": source} if source else {}), dry_run)

@@ -124,6 +124,7 @@ Value file() {
                           {"if_unhealthy_for", duration("Restart a copy that is unhealthy for this long")}})},
        {"interchangeable", flag("Any copy can answer any call")},
        {"exclusive", flag("At most one copy runs")},
+       {"stateful", flag("Each copy stays with its data, and only one process uses that at a time")},
        {"health", table("Health checks", {{"interval", duration("The time between checks")},
                                           {"timeout", duration("The time limit of one check")},
                                           {"warm_up", duration("How long a new copy may fail its check")}})},

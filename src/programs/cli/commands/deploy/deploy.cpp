@@ -283,6 +283,9 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   Result<Value> plan = post_deployment(args, cli, client, body, true);
   if (!plan && args.has("file") && plan.error().message().starts_with("file: unknown field"))
     return fail(too_old_for("--file"));
+  if (!plan && body.find("stateful") != nullptr &&
+      is_refused_as_unknown(client, plan.error(), stateful_level))
+    return fail(too_old_for("`stateful` in service.toml"));
   if (!plan && body.find("service_toml") != nullptr &&
       is_refused_as_unknown(client, plan.error(), teams_level)) {
     std::erase_if(body.make_object(), [](const Member& member) { return member.first == "service_toml"; });

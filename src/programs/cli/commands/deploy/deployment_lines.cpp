@@ -351,7 +351,8 @@ std::string copy_warnings(const Value& deployment) {
     if (number_at(node, "step") == 0 || is_pending(node) || node["wanted"].is_null()) continue;
     const std::string name = cell_text(node["node_id"]);
     if (node["edits"].is_string()) notes[edits_note(node)].push_back(name);
-    if (node["late_traffic"].is_string()) notes[cell_text(node["late_traffic"])].push_back(name);
+    for (const char* warning : {"late_traffic", "killed"})
+      if (node[warning].is_string()) notes[cell_text(node[warning])].push_back(name);
     const bool has_passed = is_done && node["rollout_error"].is_null() && !is_left_out(node);
     if (is_silent_copy(node) || (has_passed && node["unready_reason"].is_string()))
       notes[unready_note(node)].push_back(name);

@@ -99,8 +99,9 @@ Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::pat
 }
 
 void describe_settings(const LocalPackage& package, Value& body) {
-  if (const std::vector<std::string> keys = new_settings_in(package.archive); !keys.empty())
-    body.set("settings", Array(keys.begin(), keys.end()));
+  const std::vector<std::string> keys = new_settings_in(package.archive);
+  if (!keys.empty()) body.set("settings", Array(keys.begin(), keys.end()));
+  if (std::ranges::count(keys, stateful_setting) > 0) body.set("stateful", true);
   if (const auto program = program_facts_in(package.archive)) body.set("program", to_request(*program));
   // From this, a dry run before the upload finds the machines that lack a variable.
   if (std::string text = packaged_service_toml(package.archive); !variables_of(text).empty())

@@ -22,6 +22,7 @@ std::string outcome_line(const std::string& name, const Value& response) {
   if (!response["generation"].is_null()) line += ", generation " + cell_text(response["generation"]);
   if (const Value& reason = response["reason"]; reason.is_string())
     line += ": " + cell_text(Value(reason.as_string().substr(0, reason.as_string().find('\n'))));
+  if (response["killed"].is_string()) line += "; warning: " + cell_text(response["killed"]);
   return line;
 }
 
@@ -62,6 +63,8 @@ constexpr Argument acted_service{
 
 }  // namespace
 
+Command accept_loss_command(), move_copy_command();
+
 Command service_command() {
   const auto action = [](std::string_view name, std::string_view purpose, std::string_view example) {
     return Command{.name = name,
@@ -77,16 +80,16 @@ Command service_command() {
       action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello");
   disable.options = {refuse_outage_option, dry_run_option};
   disable.description = "A disabled copy of a deployed service is not replaced on another node.";
-  return {
-      .name = "service",
-      .purpose = "manage loaded services (reload, restart, enable, disable)",
-      .examples = {"p2p_admin service reload hello"},
-      .subcommands = {
-          action("reload", "reload a running or failed service from its files, without downtime",
-                 "p2p_admin service reload hello"),
-          action("restart", "restart a service with its loaded code, or from its files if it failed",
-                 "p2p_admin service restart hello"),
-          action("enable", "start a service that was disabled", "p2p_admin service enable hello"), disable}};
+  return {.name = "service",
+          .purpose = "manage loaded services (reload, restart, enable, disable)",
+          .examples = {"p2p_admin service reload hello"},
+          .subcommands = {
+              action("reload", "reload a running or failed service from its files, without downtime",
+                     "p2p_admin service reload hello"),
+              action("restart", "restart a service with its loaded code, or from its files if it failed",
+                     "p2p_admin service restart hello"),
+              action("enable", "start a service that was disabled", "p2p_admin service enable hello"),
+              disable, accept_loss_command(), move_copy_command()}};
 }
 
 }  // namespace p2p

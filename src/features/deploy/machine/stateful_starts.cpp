@@ -1,0 +1,176 @@
+#include "deploy/machine/stateful_starts.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "hosting/service_loader.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr PeerRoute table_version_route{
+    .verb = "POST", .pattern = "/peer/deployments/version", .timeout = std::chrono::seconds(3)};
+/// A node that has just started needs a moment to find the others. After it, the start fails and is retried.
+constexpr std::chrono::seconds longest_confirmation_wait{20};
+constexpr std::chrono::milliseconds confirmation_poll{200};
+/// Some commands, such as `deploy rm`, end before the stop that they cause.
+constexpr std::chrono::minutes kill_is_listed_for{10};
+
+}  // namespace
+
+StatefulStarts::StatefulStarts(DeployContext& node, DeploymentStore& table, const FleetView& fleet,
+                               const ServiceKeeper& keeper)
+    : node_(node), table_(table), fleet_(fleet), keeper_(keeper) {
+  node.peers.handle(table_version_route,
+                    [this](const PeerCall&, NodeDone reply) { tell_version(std::move(reply)); });
+  node.services.admit_stateful = [this, alive = std::weak_ptr(alive_)](const std::string& folder,
+                                                                       LiveService::Admitted done) {
+    if (alive.expired()) return;
+    node_.loop.post([this, alive, folder, respond = std::move(done)] {
+      if (!alive.expired()) admit(folder, node_.clock.now() + longest_confirmation_wait, respond);
+    });
+  };
+}
+
+void StatefulStarts::tick() {
+  bool has_stateful = false;
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    const ServiceSlot* const slot =
+        deployment.is_stateful() ? node_.services.find_folder(deployment.service) : nullptr;
+    has_stateful = has_stateful || slot != nullptr;
+    if (slot != nullptr && slot->running != nullptr) have_run_.insert(deployment.service);
+  }
+  if (has_stateful || !refused_.empty()) ask_for_version();
+  retry_refused();
+}
+
+// ---------------------------------------------------------------- one start
+
+void StatefulStarts::admit(const std::string& folder, Instant until, const LiveService::Admitted& done) {
+  if (!keeper_.has_installed(folder)) return done({});  // the cluster has no record of a manual copy
+  table_.refresh();
+  ask_for_version();
+  const Obstacle obstacle = obstacle_by_table(folder);
+  if (obstacle == Obstacle::empty) return look_for_data(folder, done);
+  if (obstacle == Obstacle::unconfirmed && node_.clock.now() < until) {
+    node_.loop.post_at(node_.clock.now() + confirmation_poll,
+                       [this, alive = std::weak_ptr(alive_), folder, until, done] {
+                         if (!alive.expired()) admit(folder, until, done);
+                       });
+    return;
+  }
+  if (obstacle == Obstacle::none) {
+    refused_.erase(folder);
+    return done({});
+  }
+  refused_[folder] = obstacle;
+  done(obstacle == Obstacle::elsewhere ? "it is stateful, and its copy is no longer placed on this node"
+                                       : "it is stateful, and no writer has confirmed that its copy is still "
+                                         "placed on this node; it starts when "
+                                         "one responds, see `p2p_admin coordinators`");
+}
+
+void StatefulStarts::look_for_data(const std::string& folder, const LiveService::Admitted& done) {
+  node_.loader.look_for_data(folder, [this, alive = std::weak_ptr(alive_), folder,
+                                      done](const Result<ServiceLoader::DataLook>& found) {
+    if (alive.expired()) return;
+    if (!found)
+      return done("it is stateful, and its data folder cannot be checked: " + found.error().message());
+    if (found->has_files) {
+      refused_.erase(folder);
+      return done({});
+    }
+    refused_[folder] = Obstacle::empty;
+    done(
+        "its data folder is empty, but had data; restore it with `service restore`, or start it empty with "
+        "`service accept-loss`");
+  });
+}
+
+/// A node's own table is not enough to start a copy:
+///
+///  1. db-1 loses power. An administrator restores a backup on db-2, which moves the copy there.
+///  2. db-1 boots, and reaches no coordinator. Its table still places the copy on it, and its folder has data.
+///  3. It must not serve that data. So it waits until its table is as new as a coordinator has said since its start.
+///
+/// A copy that is already running, such as a program that has survived its node, may be restarted meanwhile.
+StatefulStarts::Obstacle StatefulStarts::obstacle_by_table(const std::string& folder) const {
+  if (!is_confirmed() && !have_run_.contains(folder)) return Obstacle::unconfirmed;
+  const Deployment* const deployment = table_.snapshot().find(folder);
+  if (deployment == nullptr) return Obstacle::none;
+  const ClusterViewPtr view = node_.peers.members();
+  const ClusterMember* const self = view->find(node_.facts.node_id);
+  if (self == nullptr) return Obstacle::unconfirmed;
+  if (wanted_on(*deployment, node_.view.row_of(*self), fleet_.neighbours_of(*self)).kind ==
+      Wanted::Kind::nothing)
+    return Obstacle::elsewhere;
+  return deployment->had_data_on(self->id) ? Obstacle::empty : Obstacle::none;
+}
+
+/// The registry retries a refused start only every 30 seconds. That is also how files that were put back are noticed.
+void StatefulStarts::retry_refused() {
+  std::vector<std::string> due;
+  std::erase_if(refused_, [&](const auto& each) {
+    const auto& [folder, obstacle] = each;
+    const ServiceSlot* const slot = node_.services.find_folder(folder);
+    if (slot == nullptr || slot->running != nullptr || slot->order != ServiceSlot::Order::run) return true;
+    if (!slot->is_idle() || node_.loader.is_busy(folder) || obstacle_by_table(folder) == obstacle)
+      return false;
+    due.push_back(folder);
+    return true;
+  });
+  for (const std::string& folder : due) node_.loader.force_load(folder);
+}
+
+void StatefulStarts::add_problems(std::vector<FeatureProblem>& all) const {
+  for (const auto& [folder, obstacle] : refused_)
+    if (obstacle == Obstacle::empty)
+      all.push_back(make_problem(ProblemCode::stateful_data_missing, {folder, node_.facts.node_id}));
+  for (const auto& [service, warning] :
+       node_.services.versions().kills_since(node_.clock.now() - kill_is_listed_for))
+    all.push_back(make_problem(ProblemCode::stateful_copy_killed, {service, warning}));
+}
+
+// ---------------------------------------------------------------- the version of the table
+
+bool StatefulStarts::is_confirmed() const {
+  return confirmed_version_ && table_.snapshot().version >= *confirmed_version_;
+}
+
+/// Asks the coordinators in turn, since this node may be cut off from the writer.
+void StatefulStarts::ask_for_version() {
+  if (is_confirmed() || is_asking_) return;
+  const ClusterViewPtr view = node_.peers.members();
+  std::vector<std::string> coordinators;
+  for (const ClusterMember& member : view->members())
+    if (member.role() == "coordinator" && member.is_living()) coordinators.push_back(member.id);
+  if (node_.leadership.check_may_write()) coordinators = {node_.facts.node_id};
+  if (coordinators.empty()) return;
+  const std::string asked = coordinators[requests_++ % coordinators.size()];
+  is_asking_ = true;
+  auto take = [this, alive = std::weak_ptr(alive_), asked](const Result<Value>& response) {
+    if (alive.expired()) return;
+    is_asking_ = false;
+    if (!response || (*response)["version"].kind() != Value::Kind::integer) return;
+    confirmed_version_ = static_cast<std::uint64_t>((*response)["version"].as_int());
+    table_.catch_up(asked, *confirmed_version_);
+  };
+  if (asked == node_.facts.node_id) return tell_version(std::move(take));
+  node_.peers.request(table_version_route, {.node = asked, .body = Value::object()}, std::move(take));
+}
+
+void StatefulStarts::tell_version(NodeDone done) {
+  const bool is_writer = node_.leadership.check_may_write().has_value();
+  if (!is_writer && !node_.leadership.store().has_majority())
+    return done(fail(node_.leadership.not_leader()));
+  node_.leadership.store().catch_up(
+      [this, alive = std::weak_ptr(alive_), done = std::move(done)](bool is_current) mutable {
+        if (alive.expired()) return;
+        if (!is_current) return done(fail(Errc::unavailable, "no majority of the coordinators responds"));
+        table_.refresh();
+        done(Value{{"version", table_.snapshot().version}});
+      });
+}
+
+}  // namespace p2p

@@ -1,0 +1,57 @@
+// StatefulStarts: decides whether a deployed stateful service may start on this node. The registry asks it before every start.
+// It refuses while this node's table may be outdated, and when the data that the copy had is missing.
+//
+// Threads:  the main loop.
+// Lifetime: the constructor's arguments outlive it.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "deploy/reports/fleet_view.hpp"
+#include "framework/service_registry.hpp"
+
+namespace p2p {
+
+class StatefulStarts {
+ public:
+  /// Registers its route, and itself with the registry.
+  StatefulStarts(DeployContext& node, DeploymentStore& table, const FleetView& fleet,
+                 const ServiceKeeper& keeper);
+  StatefulStarts(const StatefulStarts&) = delete;
+  StatefulStarts& operator=(const StatefulStarts&) = delete;
+
+  /// Call it once a second.
+  void tick();
+  /// Adds the copies that lack their data, and those that were recently killed while they were stopping.
+  void add_problems(std::vector<FeatureProblem>& all) const;
+
+ private:
+  enum class Obstacle { none, unconfirmed, elsewhere, empty };
+
+  void admit(const std::string& folder, Instant until, const LiveService::Admitted& done);
+  void look_for_data(const std::string& folder, const LiveService::Admitted& done);
+  /// `empty` if that depends on the data folder.
+  [[nodiscard]] Obstacle obstacle_by_table(const std::string& folder) const;
+  void retry_refused();
+
+  [[nodiscard]] bool is_confirmed() const;
+  void ask_for_version();
+  /// The version of the table, if this node knows that it is the latest.
+  void tell_version(NodeDone done);
+
+  DeployContext& node_;
+  DeploymentStore& table_;
+  const FleetView& fleet_;
+  const ServiceKeeper& keeper_;
+  std::optional<std::uint64_t> confirmed_version_;  // as a coordinator has told it since this node's start
+  bool is_asking_ = false;
+  std::size_t requests_ = 0;        // selects the coordinator to ask
+  std::set<std::string> have_run_;  // since this node's start, such as a program that has survived it
+  std::map<std::string, Obstacle> refused_;  // by folder
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
+};
+
+}  // namespace p2p

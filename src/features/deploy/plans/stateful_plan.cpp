@@ -1,0 +1,313 @@
+#include "deploy/plans/stateful_plan.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "deploy/data/data_record.hpp"
+#include "model/protocol_level.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+bool lists_id(const std::vector<std::string>& ids, const std::string& id) {
+  return std::ranges::count(ids, id) > 0;
+}
+
+/// Of a forgotten machine, only its id is known.
+NodeRow row_or_id(const FleetNodes& fleet, const std::string& id) {
+  const FleetNode* const node = find_node(fleet, id);
+  return node != nullptr ? node->row : NodeRow{.id = id};
+}
+
+bool is_present(const FleetNodes& fleet, const std::string& id) {
+  const FleetNode* const node = find_node(fleet, id);
+  return node != nullptr && !node->is_off;
+}
+
+/// Sorted. Unlike `is_placed_on`, it leaves out the nodes that keep the service only until its rollout is done.
+std::vector<std::string> selected_ids(const Deployment& deployment, const FleetNodes& fleet) {
+  if (deployment.package.empty()) return {};
+  std::set<std::string> ids;
+  for (const std::string& id : deployment.select.exact_ids())
+    if (find_node(fleet, id) == nullptr) ids.insert(id);
+  for (const FleetNode& node : fleet)
+    if (deployment.select.matches(node.row)) ids.insert(node.id);
+  for (const auto& [id, package] : deployment.canaries) ids.insert(id);
+  return {ids.begin(), ids.end()};
+}
+
+/// The nodes with data that no other copy has superseded. The table may not know of the newest yet.
+std::vector<std::string> nodes_with_live_data(const Deployment& current, const FleetNodes& fleet) {
+  std::set<std::string> ids(current.data_nodes.begin(), current.data_nodes.end());
+  std::erase_if(ids, [&](const std::string& id) {
+    return lists_id(current.data_left_on, id) || is_outdated_on(current, id);
+  });
+  for (const FleetNode& node : fleet)
+    if (current.is_placed_on(node.row) && node.responds() && node.has_data(current)) ids.insert(node.id);
+  return {ids.begin(), ids.end()};
+}
+
+Error refusal_for_data(std::string message, std::string hint) {
+  return Error(Errc::conflict, std::move(message) + "; nothing was changed")
+      .with("reason", "stateful")
+      .with("hint", std::move(hint));
+}
+
+/// Also in what a rollback returns to. An empty `to` only removes the node.
+void replace_holder(Deployment& next, const std::string& from, const std::string& to) {
+  const auto rename = [&](NodeSelector& select) {
+    if (std::erase(select.nodes, from) == 0) return;
+    if (!to.empty() && !lists_id(select.nodes, to)) select.nodes.push_back(to);
+    if (select.nodes.empty()) select = selector_of_ids({});
+  };
+  const auto rename_in = [&](auto& placement) {
+    rename(placement.select);
+    if (placement.copies && !to.empty()) rename(placement.copies->among);
+  };
+  rename_in(next);
+  std::ranges::sort(next.select.nodes);
+  for (Deployment::Release& release : next.history) rename_in(release);
+  if (auto canary = next.canaries.extract(from); canary && !to.empty()) next.canaries[to] = canary.mapped();
+  std::erase(next.replace_on, from);
+  std::erase_if(next.rollout.nodes, [&](const RolloutNode& part) { return part.id == from; });
+  std::erase(next.rollout.removes, to);
+}
+
+Result<void> check_no_rollout(const Deployment& current) {
+  if (current.is_rolling())
+    return fail(Error(Errc::conflict,
+                      fmt::format("a rollout of {} is in progress; nothing was changed", current.service))
+                    .with("hint", "wait for it: p2p_admin deploy watch " + current.service));
+  if (current.rollout.status == RolloutStatus::failed)
+    return fail(
+        Error(Errc::conflict,
+              fmt::format("the last rollout of {} stopped halfway; nothing was changed", current.service))
+            .with("hint", "undo it first: p2p_admin deploy rollback " + current.service));
+  return {};
+}
+
+/// The only copy, or else the only one whose machine is away.
+Result<std::string> obvious_holder(const Deployment& current, const FleetNodes& fleet) {
+  const std::vector<std::string> holders = selected_ids(current, fleet),
+                                 absent = absent_holders(current, fleet);
+  if (holders.size() == 1) return holders.front();
+  if (absent.size() == 1) return absent.front();
+  if (holders.empty()) return fail(Errc::conflict, current.service + " has no copy to move; deploy it again");
+  return fail(Errc::invalid_params, fmt::format("from (--from): {} has copies on {}; name the one to move",
+                                                current.service, names_text(holders)));
+}
+
+Result<void> check_destination(const Deployment& current, const std::string& from, const std::string& to,
+                               const FleetNodes& fleet) {
+  const FleetNode* const node = find_node(fleet, to);
+  if (node == nullptr)
+    return fail(Error(Errc::node_not_found, "no node " + to).with("hint", "p2p_admin nodes"));
+  const auto refuse = [&](const std::string& why) {
+    return fail(Errc::conflict, fmt::format("{}: {}; nothing was changed", current.service, why));
+  };
+  if (!node->responds()) return refuse(to + " is off, or does not respond");
+  if (node->row.level() < stateful_level) return refuse("p2p_admin on " + to + " is too old for 'stateful'");
+  if (std::ranges::count(node->neighbours, from, &NodeRow::id) > 0)
+    return refuse(fmt::format("{} and {} share a services folder, so both run it", from, to));
+  if (const ServiceReport* const report = node->report(current.service);
+      report != nullptr && report->is_by_hand)
+    return refuse(to + " has a manually installed copy, which you must remove first");
+  return {};
+}
+
+std::vector<std::string> move_warnings(const Deployment& next, const std::string& from, const std::string& to,
+                                       const FleetNodes& fleet) {
+  std::vector<std::string> warnings{fmt::format(
+      "{}: no data is copied from {}; the copy on {} starts only when its data folder has files, or "
+      "you accept the loss",
+      next.service, from, to)};
+  if (const FleetNode* const former = find_node(fleet, from); former == nullptr || !former->responds())
+    warnings.push_back(
+        fmt::format("{}: {} cannot be reached; if it is only cut off, its copy keeps running until it "
+                    "reaches a coordinator",
+                    next.service, from));
+  const NodeSelector& asked = next.copies ? next.copies->among : next.by_labels;
+  if (!asked.matches(row_or_id(fleet, to)))
+    warnings.push_back(
+        fmt::format("{}: {} does not match its selection; change that, or the machine's labels, "
+                    "before you deploy it again with selectors",
+                    next.service, to));
+  return warnings;
+}
+
+}  // namespace
+
+void keep_stateful_record(const Deployment& current, Deployment& next) {
+  for (const std::string& package : current.stateful_packages)
+    if (!lists_id(next.stateful_packages, package)) next.stateful_packages.push_back(package);
+  // Once the service is not stateful, its copies may have been placed there again.
+  next.moved_from = current.moved_from;
+  std::erase_if(next.moved_from, [&](const std::string& id) { return !is_outdated_on(current, id); });
+}
+
+bool is_outdated_on(const Deployment& current, const std::string& node) {
+  return lists_id(current.moved_from, node) && (current.package.empty() || current.is_stateful());
+}
+
+void pin_stateful_copies(Deployment& next, const FleetNodes& fleet) {
+  const auto is_kept = [&](const std::string& id) { return next.select.matches(row_or_id(fleet, id)); };
+  std::set<std::string> ids;
+  std::ranges::copy_if(next.select.exact_ids(), std::inserter(ids, ids.end()), is_kept);
+  for (const FleetNode& node : fleet)
+    if (node.is_expected() && next.select.matches(node.row)) ids.insert(node.id);
+  next.select = selector_of_ids({ids.begin(), ids.end()});
+}
+
+std::vector<CopySite> sites_with_data(const Deployment& current, const Deployment& next,
+                                      const FleetNodes& fleet) {
+  using State = CopySite::State;
+  const std::vector<std::string> holders = selected_ids(current, fleet),
+                                 with_data = nodes_with_live_data(current, fleet);
+  // A copy stays on a machine that has lost its label, unless the selection itself is changed.
+  const bool is_same_selection =
+      current.is_stateful() && selector_value(current.candidates()) == selector_value(next.candidates());
+  std::vector<CopySite> sites;
+  const auto add = [&](const std::string& id, State state) {
+    const FleetNode* const node = find_node(fleet, id);
+    sites.push_back(node != nullptr ? CopySite::of(*node, next.service, state)
+                                    : CopySite{.id = id, .state = state});
+  };
+  for (const std::string& id : holders)
+    if (is_same_selection || next.candidates().matches(row_or_id(fleet, id)))
+      add(id, lists_id(with_data, id) ? State::running : State::starting);
+  for (const std::string& id : with_data)
+    if (const FleetNode* const node = find_node(fleet, id);
+        node != nullptr && !lists_id(holders, id) && next.candidates().matches(node->row))
+      add(id, State::absent);
+  return sites;
+}
+
+/// A plan may drop a copy with data, or add one without, but not both. The two steps may also be separate deployments:
+///
+///  1. The database runs on db-1, and is removed with `deploy rm`. The table still knows that db-1 has data.
+///  2. It is deployed to db-2, which would serve an empty database. That is refused.
+///  3. An administrator accepts the loss on db-1, and the deployment succeeds.
+Result<void> check_copies_have_data(const Deployment* current, const Deployment& next,
+                                    const FleetNodes& fleet) {
+  if (current == nullptr || !next.is_stateful()) return {};
+  const std::string& service = next.service;
+  const std::vector<std::string> before = selected_ids(*current, fleet), after = selected_ids(next, fleet),
+                                 with_data = nodes_with_live_data(*current, fleet);
+  for (const std::string& id : after)
+    if (lists_id(next.moved_from, id))
+      return fail(refusal_for_data(
+          fmt::format("{} is stateful, and its copy was moved away from {}, whose data is outdated", service,
+                      id),
+          fmt::format("leave that machine out, for example with --same-nodes; to let it hold a copy again: "
+                      "p2p_admin service accept-loss {} --node {}",
+                      service, id)));
+  std::vector<std::string> left, empty;
+  std::ranges::set_difference(with_data, after, std::back_inserter(left));
+  std::ranges::set_difference(after, with_data, std::back_inserter(empty));
+  const bool drops_last_data =
+      empty.size() == after.size() && std::ranges::find_first_of(left, before) != left.end();
+  if (!drops_last_data) std::erase_if(empty, [&](const std::string& id) { return lists_id(before, id); });
+  if (left.empty() || empty.empty()) return {};
+  const std::string& holder = left.front();
+  return fail(refusal_for_data(
+      fmt::format("{} is stateful, and its data on {} would stay behind while {} would serve without it",
+                  service, names_text(left), names_text(empty)),
+      lists_id(before, holder)
+          ? fmt::format("keep its machines with --same-nodes; or move it with `p2p_admin service backup {0} "
+                        "FILE` and "
+                        "`p2p_admin service restore {0} FILE --node {1}`",
+                        service, empty.front())
+          : fmt::format("select {1} too, or give up that data: p2p_admin service accept-loss {0} --node {1}",
+                        service, holder)));
+}
+
+Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::string& node,
+                                      const FleetNodes& fleet) {
+  const std::string& service = current.service;
+  const FleetNode* const known = find_node(fleet, node);
+  const ServiceReport* const report =
+      known != nullptr && known->responds() ? known->report(service) : nullptr;
+  const bool holds_stateful = current.is_stateful() && lists_id(selected_ids(current, fleet), node);
+  const bool gives_up_place = holds_stateful && current.copies && !is_present(fleet, node);
+  if (holds_stateful && report != nullptr && report->has_data == true)
+    return fail(
+        Errc::conflict,
+        fmt::format("{}: its data folder on {} has files, so there is no loss to accept", service, node));
+  if (!current.had_data_on(node) && !lists_id(current.moved_from, node) && !gives_up_place)
+    return fail(Error(Errc::not_found, fmt::format("{}: no data is known on {}", service, node))
+                    .with("hint", "p2p_admin status names the machines whose data is missing"));
+  CopyChange change{current};
+  forget_data(change.next, node);
+  if (std::erase(change.next.moved_from, node) > 0)
+    change.warnings.push_back(fmt::format(
+        "{}: {} may hold a copy again, which would start with the outdated files that are still there",
+        service, node));
+  if (gives_up_place) {
+    if (auto checked = check_no_rollout(current); !checked) return fail(checked.error());
+    replace_holder(change.next, node, {});
+    if (current.has_number())
+      change.warnings.push_back(fmt::format(
+          "{}: another machine takes the place of {}, and starts without its data", service, node));
+  } else if (holds_stateful) {
+    change.warnings.push_back(
+        fmt::format("{}: its copy on {} may now start with an empty data folder", service, node));
+  }
+  return change;
+}
+
+Result<CopyChange> plan_move(const Deployment& current, std::string from, const std::string& to,
+                             const FleetNodes& fleet) {
+  const std::string& service = current.service;
+  if (!current.is_stateful())
+    return fail(
+        Error(Errc::conflict, service + " is not deployed as a stateful service, so it has no copy to move")
+            .with("reason", "not_stateful")
+            .with("hint", "choose its machines with p2p_admin deploy"));
+  const std::vector<std::string> holders = selected_ids(current, fleet);
+  if (lists_id(holders, to)) {
+    if (from.empty() || from == to || lists_id(current.moved_from, from)) return CopyChange{current};
+    return fail(Errc::conflict,
+                fmt::format("{}: {} already holds a copy; choose another machine", service, to));
+  }
+  if (from.empty()) {
+    const Result<std::string> obvious = obvious_holder(current, fleet);
+    if (!obvious) return fail(obvious.error());
+    from = *obvious;
+  }
+  if (!lists_id(holders, from))
+    return fail(Errc::not_found,
+                fmt::format("{} has no copy on {}, only on {}", service, from, names_text(holders)));
+  if (auto checked = check_no_rollout(current); !checked) return fail(checked.error());
+  if (auto checked = check_destination(current, from, to, fleet); !checked) return fail(checked.error());
+  Deployment next = current;
+  pin_stateful_copies(next, fleet);
+  replace_holder(next, from, to);
+  next.moved_from.push_back(from);
+  const bool is_return = std::erase(next.moved_from, to) > 0;
+  forget_data(next, from);
+  forget_data(next, to);
+  next.data_nodes.insert(std::ranges::lower_bound(next.data_nodes, to), to);
+  std::vector<std::string> warnings = move_warnings(next, from, to, fleet);
+  if (is_return)
+    warnings.push_back(
+        fmt::format("{}: {} has held a copy before, and starts with those outdated files unless a backup is "
+                    "restored there first",
+                    service, to));
+  return CopyChange{std::move(next), std::move(warnings)};
+}
+
+std::vector<std::string> absent_holders(const Deployment& deployment, const FleetNodes& fleet) {
+  if (!deployment.is_stateful()) return {};
+  std::vector<std::string> ids = selected_ids(deployment, fleet);
+  // Nothing waits for a forgotten machine that had no data and takes no other machine's place.
+  std::erase_if(ids, [&](const std::string& id) {
+    return is_present(fleet, id) ||
+           (find_node(fleet, id) == nullptr && !deployment.had_data_on(id) && !deployment.has_number());
+  });
+  return ids;
+}
+
+}  // namespace p2p

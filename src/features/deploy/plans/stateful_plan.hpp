@@ -1,0 +1,43 @@
+// The rules by which plans keep the copies of a stateful service with their data, and the two changes by which an administrator
+// separates them: accepting a loss, and moving a copy (docs/adr/0084-a-stateful-copy-stays-with-its-data.md).
+//
+// Pure. Threads: any.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "deploy/placement/placement.hpp"
+
+namespace p2p {
+
+/// Gives a row that takes the place of `current` its stateful versions, and the nodes from which copies were moved.
+void keep_stateful_record(const Deployment& current, Deployment& next);
+/// Whether a stateful copy was moved away from the node. Unlike `was_moved_from`, it also applies to a removed service.
+[[nodiscard]] bool is_outdated_on(const Deployment& current, const std::string& node);
+/// Replaces the selector by the ids that match it now, so that no machine gets or loses a copy by its tags or role.
+void pin_stateful_copies(Deployment& next, const FleetNodes& fleet);
+/// The nodes that `next` prefers to all others for its copies, even if they are off, drained or forgotten: the present holders,
+/// and those that still have data.
+[[nodiscard]] std::vector<CopySite> sites_with_data(const Deployment& current, const Deployment& next,
+                                                    const FleetNodes& fleet);
+/// conflict if `next` would leave the data of a stateful service behind, and serve an empty or outdated folder instead.
+[[nodiscard]] Result<void> check_copies_have_data(const Deployment* current, const Deployment& next,
+                                                  const FleetNodes& fleet);
+
+struct CopyChange {
+  Deployment next;
+  std::vector<std::string> warnings{};  ///< what follows from it
+};
+
+/// Forgets that the node had data. If it is off or forgotten, it also gives up its place among a number of copies.
+[[nodiscard]] Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::string& node,
+                                                    const FleetNodes& fleet);
+/// Places the copy of `from` on `to`, which then counts as having had data. `from` may be empty if it is obvious.
+[[nodiscard]] Result<CopyChange> plan_move(const Deployment& current, std::string from, const std::string& to,
+                                           const FleetNodes& fleet);
+
+/// The nodes that hold a stateful copy, and are off or forgotten.
+[[nodiscard]] std::vector<std::string> absent_holders(const Deployment& deployment, const FleetNodes& fleet);
+
+}  // namespace p2p
