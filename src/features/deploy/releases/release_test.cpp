@@ -182,6 +182,15 @@ TEST_F(Releases, an_older_node_refuses_the_key) {
   EXPECT_THAT(plan('1').error().message(), HasSubstr("on b is too old for 'program.release'"));
 }
 
+// Release 1.4.0 refuses a request with a member that it does not know.
+TEST(ReleaseFacts, only_a_program_with_a_release_command_sends_new_members) {
+  const std::string toml = "[program]\nrun = ['./web']\n";
+  const Value plain = to_request(ProgramFacts::of(toml).value());
+  EXPECT_EQ(plain.find("release"), nullptr);
+  EXPECT_EQ(plain.find("release_timeout_ms"), nullptr);
+  EXPECT_EQ(to_request(ProgramFacts::of(toml + "release = ['a', 'b']").value())["release"], Value("a b"));
+}
+
 TEST(ReleaseOutput, a_report_has_the_last_whole_lines_and_the_log_says_where_it_is_cut) {
   ReleaseOutput output;
   ReleaseRun run;

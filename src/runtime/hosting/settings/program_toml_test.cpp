@@ -86,6 +86,8 @@ TEST(ProgramToml, mistakes_are_refused_with_their_line_and_a_remedy) {
                             {run + "check = 'health'", "an HTTP path such as"},
                             {run + R"(check = "/a\r\nb")", "percent-encode"},
                             {run + "check = ['${SOMETHING}']", "program.check: ${SOMETHING} is not set"},
+                            {run + "release = ['${SOMETHING}']", "program.release: ${SOMETHING} is not set"},
+                            {run + "release_timeout = '5m'", "has no release command"},
                             {run + "relay = 18080", "no port to relay to"},
                             {run + "relay = 20000", "reserved"},
                             {run + "relay = 29999", "reserved"},

@@ -20,7 +20,7 @@ from .job_documents import Job, JobMachine, PackageRow, Plan
 from .job_kinds import Command, Configure, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Runbook, Unit, Upgrade
 from .parsers import Frame
 from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
-from .rollouts import DeployedNode, Deployment
+from .rollouts import DeployedNode, Deployment, Release
 from .runbooks import RunbookChange, SavedRunbook
 from .variables import VarChange, Variable
 
@@ -40,5 +40,5 @@ __all__ = [
     "ConnectionLost", "CopiedEntry", "CopyResult", "DeployedNode", "Deployment", "Facts", "FinishUpgrade", "Forbidden", "Frame",
     "InvalidParams", "Job", "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound",
     "OutcomeUnknown", "P2PError", "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot",
-    "Results", "Rollback", "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout", "TooLarge", "Unauthenticated",
-    "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade", "VarChange", "Variable"]
+    "Release", "Results", "Rollback", "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout", "TooLarge",
+    "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade", "VarChange", "Variable"]

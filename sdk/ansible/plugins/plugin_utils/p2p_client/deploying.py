@@ -48,6 +48,15 @@ def _may_be_program(folder: ServiceFolder) -> bool:
         return True
 
 
+def _release_members(folder: ServiceFolder) -> Document:
+    """A coordinator that would skip the release command refuses these. A later one reads the command from the package."""
+    try:
+        program = tomllib.loads(folder.settings.removeprefix("\ufeff")).get("program")
+    except (tomllib.TOMLDecodeError, RecursionError):  # the nodes report it
+        return {}
+    return {"program": {"release": "program.release"}} if isinstance(program, dict) and "release" in program else {}
+
+
 def _check_declared_name(folder: ServiceFolder) -> None:
     if folder.declared_names and folder.name not in folder.declared_names:
         name, file = next(iter(folder.declared_names.items()))
@@ -141,7 +150,7 @@ async def deploy(session: Session, /, folder: str | os.PathLike[str], *, name: s
     await check_selection(session, selection)
     with spool_file() as spool:
         package = await pack(source, spool)
-        body |= _package_members(source, package)
+        body |= _package_members(source, package) | _release_members(source)
         state = await _plan_package(session, body, package)
         await _warn_of_lost_modes(session, source, state)
         if not dry_run:

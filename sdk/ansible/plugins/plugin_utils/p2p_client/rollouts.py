@@ -30,6 +30,18 @@ class DeployedNode:
 
 
 @dataclass(frozen=True)
+class Release:
+    """A run of the service's `program.release`."""
+    node: str
+    status: str  # preparing, running, done, failed or unknown
+    command: str
+    error: str
+    output: str  # its last lines, with secrets masked
+    omitted_lines: int  # that came before `output`
+    log: str  # the file on `node` with the whole output, once the command has ended
+
+
+@dataclass(frozen=True)
 class Deployment:
     service: str
     version: str | None  # the hash of the package that the last rollout has tried to install
@@ -39,9 +51,18 @@ class Deployment:
     removes: list[str]  # the nodes that lose the service
     raw: Document = field(repr=False)
     left_out: list[str] = field(default_factory=list, repr=False)  # only from `deploy`: what is not in the package
+    release: Release | None = None
 
 
 OnProgress = Callable[[Deployment], object]
+
+
+def _release_of(row: Document) -> Release | None:
+    if not row:
+        return None
+    output = member(row, "output", str)
+    return Release(member(row, "node_id", str), member(row, "status", str), member(row, "command", str),
+                   member(row, "error", str), output, member(row, "lines", int) - output.count("\n"), member(row, "log", str))
 
 
 def deployment_of(page: Document) -> Deployment:
@@ -52,7 +73,7 @@ def deployment_of(page: Document) -> Deployment:
              for row in rows(page, "nodes")]
     return Deployment(member(page, "service", str), member(rollout, "package", str) or None,
                       "planned" if page.get("dry_run") else member(rollout, "status", str), member(rollout, "error", str), nodes,
-                      member(rollout, "removes", list), page)
+                      member(rollout, "removes", list), page, release=_release_of(member(page, "release", dict)))
 
 
 async def deployment(session: Session, /, name: str) -> Deployment:
@@ -151,6 +172,9 @@ def _check_success(state: Deployment, is_undo: bool) -> None:
         problems.append(f"it has failed on {_with_errors(failed) or 'some nodes'}")
     if stuck:
         problems.append(f"the previous version does not run on {_with_errors(stuck)}")
+    if problems and (release := state.release) and release.status != "done" and release.output:
+        omitted = f" (without {release.omitted_lines} earlier lines; see {release.log or 'the log'} on {release.node})"
+        problems.append(f"the release command printed{omitted if release.omitted_lines else ''}:\n{release.output.rstrip()}")
     if problems:
         raise _failure(state, problems, list(dict.fromkeys(failed + stuck)))
 

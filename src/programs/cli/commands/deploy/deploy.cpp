@@ -293,6 +293,9 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   }
   if (!plan && body.find("program") != nullptr && is_refused_as_unknown(client, plan.error(), programs_level))
     return fail(too_old_for("[program] in service.toml"));
+  if (!plan && std::as_const(body)["program"]["release"].is_string() &&
+      is_refused_as_unknown(client, plan.error(), release_command_level))
+    return fail(too_old_for("program.release in service.toml"));
   if (!plan && args.has("failover") && is_refused_as_unknown(client, plan.error(), databases_level))
     return fail(too_old_for("--failover"));
   const bool needs_copies =
