@@ -222,7 +222,7 @@ class DeployFeature final : public Feature {
                   version_hooks()),
         packages_(node.loop, store, versions_.fetches(),
                   [this](std::string_view to, std::string_view hash) { return may_download(to, hash); }),
-        data_(node, versions_),
+        data_(node),
         keeper_(node.loop, node.log, versions_,
                 {.loaded = std::bind_front(&loaded_copy, std::ref(node), std::cref(data_)),
                  .load = std::bind_front(&load_deployed, std::ref(node)),

@@ -10,6 +10,7 @@
 
 #include "deploy/changes/change_checks.hpp"
 #include "deploy/changes/missing_variables.hpp"
+#include "deploy/data/data_record.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/deployment_rights.hpp"
 #include "deploy/plans/new_settings.hpp"
@@ -255,6 +256,7 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
     differences = {};
     compare_deployments(current, *next, differences);
     if (current == nullptr) return table.add(*std::move(next));
+    record_reported_data(*current, nodes, *next);
     *current = *std::move(next);
     return {};
   };

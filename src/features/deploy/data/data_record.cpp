@@ -22,14 +22,28 @@ bool is_data_news(const Deployment& deployment, const NodeRow& node, DataNews ne
   return is_placed || news == DataNews::emptied;
 }
 
-/// Whether the change from `before` to `after` starts a copy elsewhere instead of the one on `node`.
-bool replaces_copy(const Deployment& before, const Deployment& after, const std::string& node) {
-  if (before.at == after.at && before.select.nodes == after.select.nodes) return false;
-  if (before.at == after.at)  // the writer has placed the copies anew
-    return after.has_number() && before.epochs.contains(node) && !after.epochs.contains(node);
+/// Whether the writer has dropped the copy on `node` in favour of another one. A replacement that fails is dropped too, but
+/// then all other copies are older, and none is missing.
+bool has_moved_copy(const Deployment& before, const Deployment& after, const std::string& node) {
+  const auto held = before.epochs.find(node);
+  if (!after.has_number() || held == before.epochs.end() || after.epochs.contains(node)) return false;
+  return after.epochs.size() < after.copies->count ||
+         std::ranges::any_of(after.epochs, [&](const auto& other) { return other.second > held->second; });
+}
+
+/// Whether a new deployment takes the service from `node`, and starts it on a machine that does not have it.
+bool is_deployed_elsewhere(const Deployment& before, const Deployment& after, const std::string& node) {
   const Rollout& rollout = after.rollout;
-  return after.is_rolling() && !rollout.is_canary && rollout.find(node) == nullptr &&
-         std::ranges::any_of(rollout.nodes, [](const RolloutNode& part) { return part.before.empty(); });
+  if (!after.is_rolling() || rollout.is_canary || rollout.find(node) != nullptr) return false;
+  // A machine that was forgotten is not among `removes`.
+  const auto is_named = [&](const std::string& id) {
+    return std::ranges::count(before.select.nodes, id) > 0;
+  };
+  if (std::ranges::count(rollout.removes, node) == 0 && !is_named(node) && !before.package.empty())
+    return false;
+  return before.package.empty() || std::ranges::any_of(rollout.nodes, [&](const RolloutNode& part) {
+           return !is_named(part.id) && part.before.empty();
+         });
 }
 
 }  // namespace
@@ -67,14 +81,26 @@ void merge_data_record(const Deployment& other, Deployment& own) {
     for (const std::string& id : other.*list) add_sorted_id(own.*list, id);
 }
 
+void record_reported_data(const Deployment& current, const FleetNodes& fleet, Deployment& next) {
+  for (const FleetNode& node : fleet)
+    if (const ServiceReport* const report = node.report(current.service);
+        report != nullptr && report->has_data == true && node.responds() && current.is_placed_on(node.row))
+      add_sorted_id(next.data_nodes, node.id);
+}
+
 void note_data_left(const Deployment& before, Deployment& after) {
+  const bool is_new = before.at != after.at;
+  const bool is_undone = !is_new && after.rollout.is_rolling_back && !before.rollout.is_rolling_back;
+  const bool is_placed_anew = !is_new && !is_undone && before.select.nodes != after.select.nodes;
   for (const std::string& node : after.data_nodes) {
     const bool has_returned = (after.epochs.contains(node) && !before.epochs.contains(node)) ||
-                              (before.at != after.at && after.rollout.find(node) != nullptr);
-    if (replaces_copy(before, after, node))
-      add_sorted_id(after.data_left_on, node);
-    else if (has_returned)
+                              (is_new && after.rollout.find(node) != nullptr) ||
+                              (is_undone && std::ranges::count(before.rollout.removes, node) > 0);
+    if (has_returned)
       std::erase(after.data_left_on, node);
+    else if ((is_new && is_deployed_elsewhere(before, after, node)) ||
+             (is_placed_anew && has_moved_copy(before, after, node)))
+      add_sorted_id(after.data_left_on, node);
   }
 }
 

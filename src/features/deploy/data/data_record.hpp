@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "deploy/table/deployment.hpp"
+#include "deploy/table/fleet.hpp"
 
 namespace p2p {
 
@@ -38,6 +38,8 @@ void forget_data(Deployment& deployment, const std::string& node);
 void keep_data_record(const Deployment& current, Deployment& next);
 /// Adds what another replica knows. An entry too many causes a warning, whereas a missing one hides a loss.
 void merge_data_record(const Deployment& other, Deployment& own);
+/// Adds the data that the holders of `current` report. Their own news might arrive only after `next` has removed their copies.
+void record_reported_data(const Deployment& current, const FleetNodes& fleet, Deployment& next);
 /// Updates `data_left_on` after the row has changed.
 void note_data_left(const Deployment& before, Deployment& after);
 

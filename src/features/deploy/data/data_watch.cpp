@@ -1,13 +1,14 @@
 #include "deploy/data/data_watch.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
+
+#include "framework/service_registry.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds shortest_look_pause{2}, pause_after_failed_look{15};
+constexpr std::chrono::seconds shortest_look_pause{2}, usual_look_pause{10}, pause_after_failed_look{15};
 /// Each request to the launcher starts a process, and adds lines to the journal.
 constexpr std::chrono::seconds longest_look_pause{300}, longest_pause_of_empty_stateful{30};
 /// Shorter than the time after which a report is requested a second time.
@@ -20,11 +21,12 @@ constexpr std::chrono::minutes until_emptied{5};
 /// Most services write their first file soon after they have started.
 std::chrono::nanoseconds DataWatch::pause_after_look(const Folder& folder) {
   if (folder.has_failed) return pause_after_failed_look;
-  if (!folder.is_costly) return shortest_look_pause;
-  if (folder.has_files == true) return longest_look_pause;
+  const std::chrono::seconds longest = folder.is_costly ? longest_look_pause : usual_look_pause;
+  if (folder.has_files == true) return longest;
+  if (folder.is_stateful && !folder.is_costly) return shortest_look_pause;
   return std::clamp<std::chrono::nanoseconds>(
       folder.looked_at - std::max(folder.started_at, folder.changed_at), shortest_look_pause,
-      folder.is_stateful ? longest_pause_of_empty_stateful : longest_look_pause);
+      folder.is_stateful ? longest_pause_of_empty_stateful : longest);
 }
 
 bool DataWatch::is_running(const std::string& service) const {
@@ -33,25 +35,39 @@ bool DataWatch::is_running(const std::string& service) const {
 }
 
 void DataWatch::watch(const DeploymentTable& table) {
-  std::set<std::string> services;
-  for (const ServiceVersions::Installed& each : versions_.installed()) services.insert(each.service);
-  for (const Deployment& deployment : table.deployments)
-    if (deployment.had_data_on(node_.facts.node_id)) services.insert(deployment.service);
-  std::erase_if(folders_,
-                [&](const auto& each) { return !each.second.is_looking && !services.contains(each.first); });
-  for (const std::string& service : services) {
-    const auto [at, is_new] = folders_.try_emplace(service);
-    Folder& folder = at->second;
-    if (const Deployment* const deployment = table.find(service)) {
-      folder.is_stateful = deployment->is_stateful();
-      // From then on, the table's entry is about the files that the folder has now.
-      if (!deployment->had_data_on(node_.facts.node_id) || (folder.is_stateful && folder.had_files) ||
-          std::ranges::count(deployment->data_lost_on, node_.facts.node_id) > 0)
-        folder.began_empty = false;
-    }
+  const std::string& self = node_.facts.node_id;
+  const auto is_watched = [&](const Deployment* deployment) {
+    return deployment != nullptr &&
+           (node_.services.find_folder(deployment->service) != nullptr || deployment->had_data_on(self));
+  };
+  std::erase_if(folders_, [&](const auto& each) {
+    return !each.second.is_looking && !is_watched(table.find(each.first));
+  });
+  for (const Deployment& deployment : table.deployments) {
+    if (!is_watched(&deployment)) continue;
+    const std::string& service = deployment.service;
+    Folder& folder = folders_[service];
+    folder.is_stateful = deployment.is_stateful();
+    // From then on, the table's entry is about the files that the folder has now.
+    if (!deployment.had_data_on(self) || (folder.is_stateful && folder.had_files) ||
+        std::ranges::count(deployment.data_lost_on, self) > 0)
+      folder.began_empty = false;
+    note_name(service, folder);
     if (is_running(service)) folder.started_at = node_.services.find_folder(service)->running_since;
-    if (is_new || node_.clock.now() - folder.looked_at >= pause_after_look(folder)) look(service, folder);
+    if (folder.looked_at == Instant{} || node_.clock.now() - folder.looked_at >= pause_after_look(folder))
+      look(service, folder);
   }
+}
+
+/// The name of a service is known only once it is loaded. If it is not that of its folder, earlier looks went to the wrong
+/// data folder, and say nothing about a loss.
+void DataWatch::note_name(const std::string& service, Folder& folder) const {
+  const ServiceSlot* const slot = node_.services.find_folder(service);
+  if (folder.has_other_name || slot == nullptr || slot->service.empty() || slot->service == service) return;
+  folder.began_empty = false;
+  if (folder.is_looking) return;
+  folder.has_other_name = true;
+  folder.looked_at = folder.changed_at = {};
 }
 
 void DataWatch::refresh(std::string_view service, Job done) {
@@ -111,8 +127,9 @@ DataSight DataWatch::sight(const std::string& service) const {
   const auto found = folders_.find(service);
   if (found == folders_.end()) return {};
   const Folder& folder = found->second;
-  const bool is_settled =
-      node_.services.find_folder(service) == nullptr || folder.looked_at - folder.changed_at >= until_emptied;
+  const bool is_loaded = node_.services.find_folder(service) != nullptr;
+  if (folder.has_other_name && !is_loaded) return {};
+  const bool is_settled = !is_loaded || folder.looked_at - folder.changed_at >= until_emptied;
   return {.has_files = folder.has_files,
           .began_empty = folder.began_empty,
           .was_emptied = folder.had_files && folder.has_files == false && is_settled,

@@ -13,7 +13,6 @@
 
 #include "deploy/data/data_record.hpp"
 #include "deploy/deploy_context.hpp"
-#include "deploy/machine/service_versions.hpp"
 #include "hosting/service_loader.hpp"
 
 namespace p2p {
@@ -23,13 +22,13 @@ class DataWatch {
   /// For `refresh`. No service has this name.
   static constexpr std::string_view all_services = "*";
 
-  DataWatch(DeployContext& node, const ServiceVersions& versions) : node_(node), versions_(versions) {}
+  explicit DataWatch(DeployContext& node) : node_(node) {}
 
   /// Call it once a second, and after each change of the table before any service is installed.
   void watch(const DeploymentTable& table);
   /// Looks at the folder of this service now. `done` runs within a second, even if that look takes longer.
   void refresh(std::string_view service, Job done);
-  /// Has no `has_files` unless the service is installed here, or had data here.
+  /// Has no `has_files` unless the service is loaded here, or had data here.
   [[nodiscard]] DataSight sight(const std::string& service) const;
 
  private:
@@ -38,6 +37,7 @@ class DataWatch {
     bool began_empty = false, had_files = false, is_stateful = false;
     bool is_costly = false;  // as in DataLook
     bool is_looking = false, has_failed = false;
+    bool has_other_name = false;  // its data folder is named after the service, which differs from its folder
     Instant looked_at{}, changed_at{};
     Instant started_at{};                       // of the copy
     std::vector<std::shared_ptr<Job>> waiting;  // for the next look; each runs when no folder has it any more
@@ -45,11 +45,11 @@ class DataWatch {
 
   [[nodiscard]] static std::chrono::nanoseconds pause_after_look(const Folder& folder);
   [[nodiscard]] bool is_running(const std::string& service) const;
+  void note_name(const std::string& service, Folder& folder) const;
   void look(const std::string& service, Folder& folder);
   void take(const std::string& service, Folder& folder, const Result<ServiceLoader::DataLook>& found);
 
   DeployContext& node_;
-  const ServiceVersions& versions_;
   std::map<std::string, Folder, std::less<>> folders_;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

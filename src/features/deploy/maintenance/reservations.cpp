@@ -149,7 +149,10 @@ void Reservations::mark(Availability& copies, Instant now) const {
     for (KnownCopy& copy : service.copies)
       for (auto [at, end] = entries_.equal_range(copy.node); at != end && copy.serves(); ++at)
         if (at->second.is_down && now < at->second.until)
-          copy = {copy.node, KnownCopy::State::starting, "its machine is being restarted"};
+          copy = {.node = copy.node,
+                  .state = KnownCopy::State::starting,
+                  .reason = "its machine is being restarted",
+                  .has_data = copy.has_data};
 }
 
 /// None unless the claim, together with those that were granted, leaves the service no ready copy.

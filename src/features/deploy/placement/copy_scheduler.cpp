@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "deploy/data/data_record.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/stateful_plan.hpp"
 #include "model/rights.hpp"
@@ -37,10 +38,11 @@ bool CopyScheduler::may_place(const Deployment& deployment, const std::string& n
 }
 
 void CopyScheduler::replace_copies(FleetNodes& nodes, Instant now) {
-  const std::vector<Deployment> changed = placer_.advance(table_.snapshot(), nodes, now);
+  std::vector<Deployment> changed = placer_.advance(table_.snapshot(), nodes, now);
   std::vector<std::string> lines, warnings;
-  for (const Deployment& next : changed) {
+  for (Deployment& next : changed) {
     const Deployment* const known = table_.snapshot().find(next.service);
+    record_reported_data(*known, nodes, next);
     if (next.select.nodes == known->select.nodes) continue;
     lines.push_back(fmt::format("{} on [{}] instead of [{}]", next.service,
                                 fmt::join(next.select.exact_ids(), ", "),
