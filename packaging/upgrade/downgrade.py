@@ -201,6 +201,9 @@ class Downgrade:
             "may move the copies of these stateful services away from their data":
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if {row.get("package"), *row.get("canaries", {}).values()} & set(row.get("stateful", []))],
+            "no longer warns that these services have started without their data":
+                [row["service"] for row in self._rows("deployments.json", "deployments")
+                 if row.get("package") and (row.get("data_lost_on") or row.get("data_left_on"))],
         }
 
     def _uses_of_teams(self) -> dict[str, list[str]]:

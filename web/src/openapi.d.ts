@@ -315,6 +315,7 @@ export interface components {
                 rollout_error?: string;
                 output?: string;
             }[];
+            data_nodes?: string[];
             proxy_problems?: string[];
             definition?: {
                 package?: string;

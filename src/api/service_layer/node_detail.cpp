@@ -19,7 +19,8 @@ constexpr std::array node_detail_fields{
     field<&NodeDetail::copies>("copies", "After a drain: the copies that have to leave the node")
         .omit_empty(),
     field<&NodeDetail::waits_for>("waits_for", "Why a drain has not begun yet").omit_empty(),
-    field<&NodeDetail::warnings>("warnings", "What a drain does to services").omit_empty(),
+    field<&NodeDetail::warnings>("warnings", "What a drain, or forgetting the node, does to services")
+        .omit_empty(),
     field<&NodeDetail::has_failed_proxies>(
         "proxies_failed", "A proxy has failed to reload, and still sends requests to the drained node")
         .omit_empty(),

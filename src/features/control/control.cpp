@@ -53,6 +53,7 @@ class ControlFeature final : public Feature {
              .is_moving = [&node] { return node.drain->is_moving(); },
              .drain_status = [&node] { return node.drain->drain_status(); },
              .survey = [&node](auto done) { node.maintenance->survey(std::move(done)); },
+             .known_copies = [&node] { return node.maintenance->availability({}); },
              .check_forget =
                  [&node](const std::string& id) { return check_forgetting(node.leadership, id); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},

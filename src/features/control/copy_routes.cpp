@@ -68,7 +68,7 @@ void list_service_totals(ApiContext& api, const Request& request, HttpExchange& 
 }
 
 /// The response about one service, while it is put together.
-struct ServiceCopies {
+struct CopiesOfService {
   std::string name;
   Responder respond;
   Array copies{}, accounts{};
@@ -96,7 +96,7 @@ void add_log_lines(Value& copy, const FanOutRow& row) {
 }
 
 /// Rules do not open a node's log, so the role decides, as in GET /cluster/logs. Each node checks it again.
-void send_with_logs(ApiContext& api, const Request& request, const std::shared_ptr<ServiceCopies>& found) {
+void send_with_logs(ApiContext& api, const Request& request, const std::shared_ptr<CopiesOfService>& found) {
   if (!check_access(policies::read_logs, *request.caller)) {
     found->logs_omitted = "role";
     return found->send();
@@ -126,7 +126,7 @@ void list_copies(ApiContext& api, const Request& request, HttpExchange& exchange
   if (!filter) return respond_error(api, request, exchange, filter.error());
   const std::string name(request.path_params[0]);
   if (name.size() > max_asked_name) return respond_error(api, request, exchange, name_too_long());
-  const auto found = std::make_shared<ServiceCopies>(name, responder(api, request, exchange));
+  const auto found = std::make_shared<CopiesOfService>(name, responder(api, request, exchange));
   read_copies(
       api, request, filter->nodes, name,
       [found, wanted = *filter](const std::string& service, Value row) {

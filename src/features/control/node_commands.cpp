@@ -1,5 +1,6 @@
 #include "control/node_commands.hpp"
 
+#include "fleet/left_data.hpp"
 #include "model/absent_machines.hpp"
 #include "model/protocol_level.hpp"
 #include "service_layer/dry_run.hpp"
@@ -220,9 +221,10 @@ void NodeCommands::forget(const std::string& id, std::move_only_function<void(Re
                             "stop the node (SIGTERM), then repeat the command with another node's address: "
                             "--coord HOST:PORT"}}));
   Forgotten report = [id = member->id, row = node_.row_of(*member), preview,
+                      warnings = left_data_warnings(node_.known_copies(), {.stopped = {member->id}}),
                       done = std::move(done)](const Result<void>& forgotten) mutable {
     if (forgotten && preview) preview_machine_removal(row, *preview);
-    if (forgotten) return done(NodeDetail{.row = row, .is_forgotten = !preview});
+    if (forgotten) return done(NodeDetail{.row = row, .warnings = warnings, .is_forgotten = !preview});
     if (forgotten.error().code() != Errc::conflict) return done(fail(forgotten.error()));
     done(fail(Errc::conflict, id + " is still a member of the cluster",
               Value{{"hint",

@@ -65,6 +65,8 @@ class NodeCommands {
     std::function<void(std::move_only_function<void(const Availability&)>)> survey = [](auto done) {
       done({});
     };
+    /// By the last reports, without asking any node.
+    std::function<Availability()> known_copies = [] { return Availability(); };
     /// What `forget` requires besides that the machine is off.
     std::function<Result<void>(const std::string&)> check_forget = [](const std::string&) {
       return Result<void>();

@@ -7,6 +7,7 @@
 #include "deploy/changes/copy_changes.hpp"
 #include "deploy/changes/deployment_changes.hpp"
 #include "deploy/data/data_ledger.hpp"
+#include "deploy/data/data_warnings.hpp"
 #include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
 #include "deploy/machine/stateful_starts.hpp"
@@ -241,7 +242,7 @@ class DeployFeature final : public Feature {
         rollouts_(node, table_, fleet_, keeper_, placements_, local_),
         scheduler_(node, table_, fleet_),
         reservations_(node, table_, fleet_, scheduler_),
-        drainer_(node, table_, keeper_, reservations_, std::move(refuse_calls)),
+        drainer_(node, table_, keeper_, data_, reservations_, std::move(refuse_calls)),
         unhealthy_restarts_(node, table_, drainer_, reservations_),
         own_reports_(node, table_, keeper_, drainer_, data_),
         changes_(node, table_, fleet_, own_reports_, replicas_, scheduler_.placer().reservations()),
@@ -284,6 +285,8 @@ class DeployFeature final : public Feature {
     local_.add_problems(all);
     stateful_starts_.add_problems(all);
     scheduler_.add_problems(all);
+    if (node_.leadership.is_leader() && std::ranges::any_of(table_.snapshot().deployments, &may_miss_data))
+      append_problems(all, data_problems(table_.snapshot(), node_.view.known_nodes()));
     return all;
   }
   [[nodiscard]] std::vector<std::string> expected_services() const override {

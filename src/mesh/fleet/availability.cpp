@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "fleet/left_data.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -134,6 +135,7 @@ std::vector<std::string> availability_warnings(const Availability& now, const Di
         warnings.push_back(fmt::format(
             "{}: is stateful, so it stays with its data on {}, although that does not match its selection",
             service.service, copy.node));
+  std::ranges::move(left_data_warnings(now, change), std::back_inserter(warnings));
   std::ranges::move(doubts_about(now, losses), std::back_inserter(warnings));
   return warnings;
 }

@@ -108,7 +108,7 @@ struct ServiceLoss {
 /// What is not known about the copies of the services in `losses`.
 [[nodiscard]] std::vector<std::string> doubts_about(const Availability& now,
                                                     const std::vector<ServiceLoss>& losses);
-/// The losses that leave no ready copy alone or prevent replacements, and the doubts about all losses.
+/// The losses that leave no ready copy alone or prevent replacements, the data that stays behind, and the doubts about all losses.
 [[nodiscard]] std::vector<std::string> availability_warnings(const Availability& now,
                                                              const Disruption& change);
 

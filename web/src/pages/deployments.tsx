@@ -1,10 +1,10 @@
 // What should run where, what does, and who said so; of one service also its rollout, step by step.
 import { useState } from 'preact/hooks';
-import { path, send, type Schemas } from '../api.ts';
+import { path, type Schemas } from '../api.ts';
 import { copyCount, type DeployedNode, type Deployment, differing, isRolling, isUnfinished, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../deployments.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
-import { ask } from '../parts/dialog.tsx';
+import { askWithImpact } from '../parts/impact.ts';
 import { useDocument, useEvery } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Problems } from '../parts/problem_list.tsx';
@@ -25,7 +25,7 @@ const t = texts({
     removeEffect: 'The service {service} will be stopped and its folder removed from these nodes. Calls to it will fail.',
     noBefore: 'There is no previous version.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back', copies: 'Copies', onEach: 'one on every matching node',
-    unready: 'The copy on {node} is not ready: {why}', replace: 'Unhealthy copies are replaced after', failover: 'Failover time',
+    unready: 'The copy on {node} is not ready: {why}', replace: 'Unhealthy copies are replaced after', failover: 'Failover time', data: 'Machines with data',
     edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}', trial: 'This version is on trial until one copy has passed.',
   },
   ru: {
@@ -34,7 +34,7 @@ const t = texts({
     removeEffect: 'Сервис {service} остановится, его папка будет удалена с этих узлов. Его вызовы перестанут работать.',
     noBefore: 'Прежней версии нет.', steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
     other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней', copies: 'Копии', onEach: 'по одной на каждом подходящем узле',
-    unready: 'Копия на {node} не готова: {why}', replace: 'Неисправные копии заменяются через', failover: 'Время переключения',
+    unready: 'Копия на {node} не готова: {why}', replace: 'Неисправные копии заменяются через', failover: 'Время переключения', data: 'Машины с данными',
     edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}', trial: 'Версия на испытании, пока одна копия не пройдёт проверку.',
   },
 });
@@ -116,12 +116,11 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
   const version = shortHash(deployment.package);
   const at = dateAndTime(deployment.at);
   const select = selectionText(copies?.select ?? deployment.select);
-  const change = (act: () => Promise<unknown>) => () => act().then(reload);
   const mayChange = mayByRoleOrRule('admin', `deploy:${service}`);
   const [refusal, setRefusal] = useState<unknown>(null);
   const goBack = () => void rollBack(deployment, reload).then(() => setRefusal(null), setRefusal);
   const remove = () =>
-    ask({ title: t('remove'), danger: true, effect: t('removeEffect', { service }), nodes: deployment.nodes.filter((node) => node.running).map((node) => node.node_id), command: `p2p_admin deploy rm ${service}`, run: change(() => send('DELETE', path`/deployments/${service}`)) });
+    void askWithImpact({ title: t('remove'), effect: t('removeEffect', { service }), nodes: deployment.nodes.filter((node) => node.running).map((node) => node.node_id), command: `p2p_admin deploy rm ${service}`, verb: 'DELETE', target: path`/deployments/${service}`, done: reload });
   const columns: Column<DeployedNode>[] = [
     { id: 'node', title: t('node'), value: (node) => node.node_id, cell: (node) => <a href={link(['nodes', node.node_id])}>{node.node_id}</a> },
     { id: 'state', title: t('state'), value: (node) => node.state, cell: (node) => <Status of={node.state} /> },
@@ -137,6 +136,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
           <div><dt>{t('where')}</dt><dd>{select || t('everywhere')}</dd></div>
           {copies && <div><dt>{t('copies')}</dt><dd>{copies.wanted === 'all' ? t('onEach') : t('of', { n: copies.running, total: copies.wanted })}</dd></div>}
           {copies?.failover_ms ? <div><dt>{t('failover')}</dt><dd>{duration(copies.failover_ms / 1000)}</dd></div> : null}
+          {deployment.data_nodes && <div><dt>{t('data')}</dt><dd>{deployment.data_nodes.join(', ')}</dd></div>}
           {copies?.replace_unhealthy_ms ? <div><dt>{t('replace')}</dt><dd>{duration(copies.replace_unhealthy_ms / 1000)}</dd></div> : null}
           <div><dt>{t('before')}</dt><dd><code>{shortHash(deployment.previous)}</code></dd></div>
         </dl>

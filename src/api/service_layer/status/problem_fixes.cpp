@@ -1,6 +1,7 @@
 #include "service_layer/status/problem_fixes.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
@@ -23,6 +24,7 @@ struct DeploymentOutline {
   bool is_stateful = false;
   FixedNodes nodes{}, canaries{};
   FixedNodes absent{};  // the holders of stateful copies that are off or forgotten
+  FixedNodes data_lost_on{}, data_left_on{};
 
   static DeploymentOutline read(const Value& given) {
     const auto ids = [&given](const char* member) {
@@ -40,7 +42,9 @@ struct DeploymentOutline {
             .is_stateful = given["is_stateful"] == Value(true),
             .nodes = ids("nodes"),
             .canaries = ids("canaries"),
-            .absent = ids("absent")};
+            .absent = ids("absent"),
+            .data_lost_on = ids("data_lost_on"),
+            .data_left_on = ids("data_left_on")};
   }
 
   [[nodiscard]] bool is_on_one_of(const std::vector<std::string>& ids) const {
@@ -164,6 +168,15 @@ ProblemFixes fixes_of_versions(const ProblemRow& row, const DeploymentOutline& d
   return fixes;
 }
 
+/// The names are those of the writer's table, and so are valid ids.
+ProblemFixes fixes_of_missed_data(const std::string& service, const FixedNodes& nodes, const char* when) {
+  constexpr std::size_t max_fixes = 5;  // the others are listed once these have been run
+  ProblemFixes fixes;
+  for (const std::string& id : nodes | std::views::take(max_fixes))
+    fixes.push_back({fmt::format("p2p_admin service accept-loss {} --node {}", service, id), when});
+  return fixes;
+}
+
 /// From a step that DependencyWaits has worded; empty for other steps.
 std::string awaited_dependency(std::string_view step) {
   for (const std::string_view begin : {"wait for ", "its dependency "})
@@ -220,6 +233,12 @@ class FixFinder {
     const ProblemRow* const row = row_of_problem(problem, list_);
     if (problem.id.is(ProblemCode::service_versions_differ) && row != nullptr)
       return fixes_of_versions(*row, deployment);
+    if (problem.id.is(ProblemCode::data_lost))
+      return fixes_of_missed_data(service, deployment.data_lost_on,
+                                  "if you do not need the data, or have restored it");
+    if (problem.id.is(ProblemCode::data_left_behind))
+      return fixes_of_missed_data(service, deployment.data_left_on,
+                                  "if you do not need the data there; it deletes nothing");
     if (problem.id.is(ProblemCode::placement_forbidden))
       return {redeploy_fix(problem, deployment, "as a user who may deploy it on its machines")};
     if (problem.id.is(ProblemCode::service_runs_nowhere) || problem.id.is(ProblemCode::copies_missing))

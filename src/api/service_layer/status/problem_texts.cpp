@@ -9,6 +9,7 @@
 #include <p2p/detail/nearest.hpp>
 
 #include "base/log/log.hpp"
+#include "model/method_path.hpp"
 #include "model/service_health.hpp"
 
 namespace p2p {
@@ -190,6 +191,8 @@ Problem ProblemTexts::text_of_versions(const ProblemRow& row) const {
 /// Without the program's name.
 std::string ProblemTexts::hint_of(const ProblemRow& row) const {
   const std::string& kind = row.id.kind;
+  if (row.id.is(ProblemCode::data_lost) || row.id.is(ProblemCode::data_left_behind))
+    return is_service_name(row.id.scope.service) ? "deploy ls " + row.id.scope.service : "deploy ls";
   if (const std::string_view command = command_of_kind(kind); !command.empty()) return std::string(command);
   if (row.id.is(ProblemCode::deployed_files_edited) || row.id.is(ProblemCode::deployed_version_missing) ||
       row.id.is(ProblemCode::deployments_not_saved))

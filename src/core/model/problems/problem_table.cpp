@@ -240,6 +240,19 @@ constexpr ProblemType all[]{
      .names = &ProblemScope::service, .subject = "the stop of {0}", .text = "{0}: {1}",
      .meaning = "In the last ten minutes, a stateful copy did not stop in time and was killed.",
      .remedy = "Check its data. Raise `timeouts.stop`, or correct `program.stop_signal`."},
+    {.code = data_lost, .name = "data_lost", .kind = "deployment", .is_warning = true, .is_of_cluster = true,
+     .names = &ProblemScope::service, .subject = "{0} has started without its data",
+     .text = "{0} has started without its data: its data folder on {1} was empty; the data is on the former disk or "
+         "machine, or in a backup",
+     .meaning = "A copy that had data has started with an empty data folder, for example on a replaced disk or machine.",
+     .remedy = "If you need the data, use `p2p_admin service restore`. End the warning with `p2p_admin service accept-loss`."},
+    {.code = data_left_behind, .name = "data_left_behind", .kind = "deployment", .is_warning = true, .is_of_cluster = true,
+     .names = &ProblemScope::service, .subject = "{0} has moved without its data",
+     .text = "{0} has moved without its data, which was left on {1}; to keep copies with their data, set "
+         "`stateful = true` in service.toml",
+     .meaning = "A copy that had data was replaced by one on another machine, which did not get that data.",
+     .remedy = "Deploy the service to its former machine again, or carry the data over with `p2p_admin service backup` and "
+         "`service restore`. If you do not need the data there, run `p2p_admin service accept-loss`."},
     {.code = store_damaged, .name = "store_damaged", .kind = "store", .is_of_cluster = true,
      .names = &ProblemScope::service, .subject = "the store of {0}", .text = "{1}",
      .meaning = "The store of a service cannot be read.",

@@ -4,6 +4,7 @@
 #include "access/machines/label_routes.hpp"
 #include "access/route_checks.hpp"
 #include "access/table/access_preview.hpp"
+#include "fleet/left_data.hpp"
 
 namespace p2p {
 namespace {
@@ -76,7 +77,12 @@ void issue_join_token(const AccessContext& node, Enrolment* enrolment,
     join_token_terms(*enrolment, token->id, Differences::Action::add).record_in(change.call().event.params);
     token->warnings = ignored_member_warnings(change.call());
   }
-  ending(change, preview)(std::move(token));
+  if (!token || token->shown.terms.replaces.empty()) return ending(change, preview)(std::move(token));
+  node.maintenance->survey([issued = *std::move(token), change, preview](const Availability& now) mutable {
+    for (std::string& warning : left_data_warnings(now, {.stopped = {issued.shown.terms.replaces}}))
+      issued.warnings.push_back(std::move(warning));
+    ending(change, preview)(Result<IssuedJoinToken>(std::move(issued)));
+  });
 }
 
 void revoke_token(const AccessContext& node, Enrolment* enrolment,

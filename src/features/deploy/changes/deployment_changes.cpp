@@ -11,6 +11,7 @@
 #include "deploy/changes/change_checks.hpp"
 #include "deploy/changes/missing_variables.hpp"
 #include "deploy/data/data_record.hpp"
+#include "deploy/data/data_warnings.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/deployment_rights.hpp"
 #include "deploy/plans/new_settings.hpp"
@@ -304,6 +305,7 @@ std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& nex
     all.push_back(next.service +
                   " is stateful, so --replace-unhealthy has no effect; to restart an unhealthy copy "
                   "in place, set restart.if_unhealthy_for in service.toml");
+  if (auto data = removed_data_warning(current, next, nodes)) all.push_back(*std::move(data));
   if (auto gap = gap_warning(current, next, claimed)) all.push_back(*std::move(gap));
   std::ranges::move(program_warnings(current, next, claimed), std::back_inserter(all));
   std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));

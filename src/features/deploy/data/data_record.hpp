@@ -3,6 +3,7 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -11,7 +12,7 @@
 namespace p2p {
 
 /// What a node tells the writer when the table is wrong about its data folder.
-enum class DataNews {
+enum class DataNews : std::uint8_t {
   found,   ///< the folder has files
   lost,    ///< the copy has started with an empty folder, although it had data
   emptied  ///< the node has seen the files being deleted, so its disk was not replaced

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "fleet/left_data.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {
@@ -25,6 +26,7 @@ void Drainer::set_drained(bool is_drained) {
 }
 
 void Drainer::drain_after_moves(const DrainOptions& options) {
+  if (!drain_) data_.refresh(DataWatch::all_services, [] {});
   Drain& drain = begin_drain(options);
   if (options.policy == OutagePolicy::refuse) drain.keep_available();
   continue_drain();
@@ -67,10 +69,23 @@ NodeDrain::DrainStatus Drainer::drain_status() const {
   }
   if (std::string stale = node_.services.program_listings().stale_proxies_text(); !stale.empty())
     status.warnings.push_back(std::move(stale));
+  for (const Move& move : moves())
+    if (std::optional<std::string> warning = data_warning(move))
+      status.warnings.push_back(*std::move(warning));
   const bool had_programs =
       !node_.services.program_listings().all().empty() || std::ranges::any_of(moves(), &Move::is_program);
   status.has_failed_proxies = had_programs && !node_.services.program_listings().failed_proxies().empty();
   return status;
+}
+
+std::optional<std::string> Drainer::data_warning(const Move& move) const {
+  const Deployment* const deployment = table_.snapshot().find(move.service);
+  if (deployment == nullptr || !deployment->has_number() || deployment->is_stateful() ||
+      !move.obstacle.empty())
+    return std::nullopt;
+  const std::string& self = node_.facts.node_id;
+  const bool has_data = data_.sight(move.service).has_files.value_or(deployment->had_data_on(self));
+  return left_data_warning({.service = move.service, .copies = {{.node = self, .has_data = has_data}}});
 }
 
 DrainStage Drainer::stage() const {

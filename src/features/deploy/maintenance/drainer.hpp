@@ -7,8 +7,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 #include <vector>
 
+#include "deploy/data/data_watch.hpp"
 #include "deploy/machine/service_keeper.hpp"
 #include "deploy/maintenance/drain.hpp"
 #include "deploy/table/deployment_store.hpp"
@@ -20,11 +23,12 @@ namespace p2p {
 class Drainer final : public NodeDrain {
  public:
   /// `refuse_calls` makes the node refuse or accept calls.
-  Drainer(DeployContext& node, const DeploymentStore& table, const ServiceKeeper& keeper,
+  Drainer(DeployContext& node, const DeploymentStore& table, const ServiceKeeper& keeper, DataWatch& data,
           Maintenance& maintenance, std::function<void(bool)> refuse_calls)
       : node_(node),
         table_(table),
         keeper_(keeper),
+        data_(data),
         maintenance_(maintenance),
         refuse_calls_(std::move(refuse_calls)) {}
 
@@ -40,10 +44,12 @@ class Drainer final : public NodeDrain {
  private:
   Drain& begin_drain(const DrainOptions& options);
   void refuse_calls_after_drain();
+  [[nodiscard]] std::optional<std::string> data_warning(const Move& move) const;
 
   DeployContext& node_;
   const DeploymentStore& table_;
   const ServiceKeeper& keeper_;
+  DataWatch& data_;
   Maintenance& maintenance_;
   const std::function<void(bool)> refuse_calls_;
   std::shared_ptr<Drain> drain_;          // null unless a drain was requested

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "deploy/data/data_warnings.hpp"
 #include "deploy/placement/placement.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/releases/release_watch.hpp"
@@ -242,12 +243,14 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
                       .stalled = deployment.is_rolling() ? text_or_null(stalled) : std::nullopt},
           .release = release_page(deployment, fleet),
           .nodes = node_pages(indexed, fleet),
+          .data_nodes = nodes_with_data(deployment, fleet),
           .proxy_problems = proxy_problems(deployment, fleet),
           .definition = deployment_definition(deployment),
           .digest = deployment.package.empty() ? "" : deployment_digest(&deployment)};
 }
 
 void keep_unsettled_nodes(DeploymentPage& page) {
+  page.data_nodes.clear();
   std::erase_if(page.nodes, [](const DeployedNode& node) {
     if (node.is_pending) return node.wanted.has_value();
     return node.is_ready && node.running == node.wanted && !node.edits && !node.error;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "deploy/data/data_warnings.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/stateful_plan.hpp"
 #include "deploy/routes/deployment_page.hpp"
@@ -39,6 +40,7 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
     for (const NodeRow& node : nodes)
       if (deployment.is_placed_on(node)) placed.emplace_back(node.id);
     for (const auto& [id, package] : deployment.canaries) canaries.emplace_back(id);
+    const MissedData missed = missed_data(deployment, nodes);
     all.emplace_back(deployment.service,
                      Value{{"is_rolling", deployment.is_rolling()},
                            {"has_stopped", deployment.rollout.status == RolloutStatus::failed},
@@ -48,6 +50,8 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
                            {"file", deployment.file()},
                            {"is_stateful", deployment.is_stateful()},
                            {"absent", Array(absent.begin(), absent.end())},
+                           {"data_lost_on", Array(missed.lost_on.begin(), missed.lost_on.end())},
+                           {"data_left_on", Array(missed.left_on.begin(), missed.left_on.end())},
                            {"nodes", std::move(placed)},
                            {"canaries", std::move(canaries)}});
   }

@@ -105,6 +105,10 @@ constexpr std::array deployment_page_fields{
         "release", "The release command of this rollout, or of an earlier one if it may still be running")
         .omit_empty(),
     field<&DeploymentPage::nodes>("nodes"),
+    field<&DeploymentPage::data_nodes>(
+        "data_nodes",
+        "The machines whose data folder has files, even if they are off or hold no copy any more")
+        .omit_empty(),
     field<&DeploymentPage::proxy_problems>(
         "proxy_problems",
         "For a program with a port: each node whose proxies may lack its current endpoints, with the cause")

@@ -64,6 +64,7 @@ struct DeploymentPage {
   RolloutPage rollout{};
   std::optional<ReleaseRun> release{};
   std::vector<DeployedNode> nodes{};
+  std::vector<std::string> data_nodes{};
   std::vector<std::string> proxy_problems{};
   Value definition{};
   std::string digest{};

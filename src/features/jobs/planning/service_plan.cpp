@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "fleet/left_data.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "model/protocol_level.hpp"
 
@@ -141,6 +142,8 @@ std::vector<std::string> service_warnings(const JobRecord& job, const JobMachine
     largest = std::max(largest, turn.drained.size() + turn.stopped.size());
   }
   std::vector<std::string> warnings = doubts_about(now, losses_of(now, whole));
+  if (reboots)
+    std::ranges::move(left_data_warnings(now, {.drained = whole.stopped}), std::back_inserter(warnings));
   std::erase_if(now.services, [&](const ServiceCopies& service) {
     return std::cmp_greater(std::ranges::count_if(service.copies, &KnownCopy::serves), largest);
   });

@@ -45,7 +45,10 @@ Result<void> ServiceWarnings::preview(QueryBuilder target, const Send& send) {
 Result<int> ServiceWarnings::dry_run(QueryBuilder target, const Send& send) {
   target.add("dry_run", "true");
   if (keeps_available()) target.add("keep_available", "1");
-  Result<Value> plan = send(target.text());
+  return report_plan(send(target.text()));
+}
+
+Result<int> ServiceWarnings::report_plan(Result<Value> plan) {
   if (plan && (*plan)["warnings"].is_array() && !is_machine_readable(cli_.output)) {
     Array fresh = (*plan)["warnings"].as_array();
     std::erase_if(fresh, [this](const Value& line) { return shown_.contains(cell_text(line)); });

@@ -24,6 +24,8 @@ class ServiceWarnings {
   [[nodiscard]] Result<void> preview(QueryBuilder target, const Send& send);
   /// For --dry-run: sends the request as one, and prints its warnings and differences.
   [[nodiscard]] Result<int> dry_run(QueryBuilder target, const Send& send);
+  /// Prints the response to a dry run, without the warnings that were shown before.
+  [[nodiscard]] Result<int> report_plan(Result<Value> plan);
   /// Like `request`, after a preview and a confirmation on a protected context.
   [[nodiscard]] Result<Value> confirm_and_request(NodeSession& session, const std::string& what,
                                                   const QueryBuilder& target, const Send& send);

@@ -242,7 +242,7 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
                     args.text("replace")));
   warn_of_secrets(cli, *issued, "a machine that joins with this token");
   if (args.has("replace") && labels->empty()) warn_of_lost_labels(cli, client, args.text("replace"));
-  if (is_dry_run) return report_dry_run(cli, issued);
+  if (is_dry_run) return warnings.report_plan(issued);
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *issued);
     return 0;

@@ -10,6 +10,7 @@
 #include "cli/commands/apply/file_section.hpp"
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/dry_run.hpp"
 #include "cli/output/lists.hpp"
 #include "deploy/plans/new_settings.hpp"
 
@@ -146,6 +147,17 @@ class DeploymentsSection final : public FileSection {
 
   [[nodiscard]] Result<void> plan(const PlanInput& input, ApplyPlan& plan) const override {
     return plan_deployment_steps(entries_, known_, input, plan);
+  }
+
+  /// The warnings of other steps come from `preview`.
+  void add_warnings(const ApplyStep& step, const ApplyConnection& connection,
+                    std::vector<std::string>& warnings) const override {
+    if (step.phase != ApplyPhase::remove_deployments) return;
+    const Result<Value> tried = connection.session.client().remove(dry_run_target(step.path));
+    if (!tried)
+      return warnings.push_back(step.title + ": its effect on data is not known: " + tried.error().message());
+    for (const std::string& warning : listed_names((*tried)["warnings"]))
+      warnings.push_back(step.title + ": " + warning);
   }
 
   [[nodiscard]] Result<void> prepare(const ApplyStep& step, const ApplyConnection& connection) override {

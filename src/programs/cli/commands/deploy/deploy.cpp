@@ -529,11 +529,11 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSessi
   Value plan{{"service", service},
              {"dry_run", true},
              {"rollout", Value{{"removes", nodes_to_clear(current.value_or(Value()))}}}};
-  if (args.has("dry-run")) {
+  if (args.has("dry-run") || (current && !args.has("yes") && cli.terminal.info().in_is_terminal)) {
     // The plan needs no writer, and is all that an earlier release can show.
     const Result<Value> tried = client.remove(dry_run_target(deployment_path(service)));
     if (tried)
-      plan.set("changes", (*tried)["changes"]);
+      plan.set("changes", (*tried)["changes"]).set("warnings", (*tried)["warnings"]);
     else if (tried.error().code() == Errc::unavailable)
       cli.terminal.err("warning: the removal would fail now: " + cell_text(tried.error().message()) + '\n');
     else if (!is_too_old_for_dry_run(tried.error()))
@@ -547,6 +547,9 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSessi
     return fail(agreed.error());
   const Result<Value> removed = client.remove(deployment_path(service));
   if (!removed) return fail(with_deployment_hint(client, service, removed.error()));
+  const std::vector<std::string> shown = listed_names(std::as_const(plan)["warnings"]);
+  for (const std::string& warning : listed_names((*removed)["warnings"]))
+    if (std::ranges::count(shown, warning) == 0) cli.terminal.err("warning: " + warning + '\n');
   if (is_machine_readable(cli.output)) {
     print_document(cli.terminal, cli.output, *removed);
     cli.terminal.note(pending_line(*removed));

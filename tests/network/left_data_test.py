@@ -1,0 +1,131 @@
+"""Every plan that takes a copy from its data says so, and the cluster remembers which machines have data."""
+
+import json
+import re
+import shutil
+import signal
+import unittest
+
+from testbed.network.bridge import done
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
+
+# With `eager` in its folder, it writes a file as soon as it starts, as a database does.
+PROGRAM = '[program]\nrun = ["sh", "-c", "[ ! -e eager ] || touch $DATA_DIR/schema; exec sleep 9999"]\n'
+LEFT = r"(\w+): its data stays behind on ([^;]*), and no other copy gets it;.*`stateful = true`.*service backup.*service restore"
+
+
+def left_in(text):
+    return sorted(re.findall(LEFT, text))
+
+
+class LeftData(NetworkCase):
+    @classmethod
+    def setUpClass(cls):
+        net = cls.enterClassContext(cluster("ctl", "web1", "web2"))
+        cls.ctl, cls.web1, cls.web2 = net["ctl"], net["web1"], net["web2"]
+
+    def folder(self, name, *files):
+        (folder := self.ctl.home / "work" / name).mkdir(parents=True, exist_ok=True)
+        (folder / "service.toml").write_text(PROGRAM)
+        for file in files:
+            (folder / file).touch()
+        done("chown", "-R", f"{self.ctl.user}:{self.ctl.user}", folder.parent)
+        self.addCleanup(self.ctl.ran, "deploy", "rm", name, "--yes")
+        return folder
+
+    def left(self, *args):
+        """The services and machines that the command warns of. It must succeed."""
+        ran = self.ctl.ran(*args)
+        self.assertEqual(ran.returncode, 0, ran)
+        return left_in(ran.stderr)
+
+    def left_over_http(self, *args):
+        """The same for the node's own response, which the command prints."""
+        return left_in("\n".join(self.ctl.json(*args).get("warnings", [])))
+
+    def deploy(self, folder, *flags):
+        return self.left("deploy", folder, "--healthy-for", "0s", "--batch", "100%", *flags)
+
+    def data(self, machine, name):
+        return machine.state / "nodes/8001/data" / name
+
+    def table(self):
+        return json.loads(json.loads((self.ctl.state / "deployments.json").read_text())["table"])
+
+    def wait_until_remembered(self, name, *nodes):
+        until(lambda: [row.get("data_nodes") for row in self.table()["deployments"] if row["service"] == name] == [list(nodes)],
+              self.table, 60)
+
+    def wait_for_status(self, pattern):
+        until(lambda: re.search(pattern, self.ctl.run("status")), lambda: self.ctl.run("status"), 60)
+
+    def test_plans_ask_live_machines_and_a_drain_still_moves_the_copy(self):
+        self.ctl.run("label", "web1", "app=books")
+        books = self.folder("books")
+        self.deploy(books, "--label", "app=books", "--copies", "1")
+        self.ctl.run("label", "web2", "app=books")
+        (file := books.with_name("cluster.toml")).write_text('format = 1\n[labels]\nweb1 = {}\n')
+        (moved := books.with_name("moved.toml")).write_text(
+            'format = 1\n[deployments.books]\nfolder = "books"\nselect = { nodes = ["web2"] }\n')
+        (empty := books.with_name("empty.toml")).write_text("format = 1\n[deployments]\n")
+        plans = [("drain", "web1"), ("reboot", "--node", "web1"), ("label", "web1", "app-"),
+                 ("deploy", books, "--node", "web2"), ("deploy", "rm", "books"), ("forget", "web1", "--remove"),
+                 ("token", "join", "--replace", "web1"), ("apply", file), ("apply", moved), ("apply", empty, "--prune")]
+        orders = self.data(self.web1, "books") / "orders"
+        for plan in plans:
+            with self.subTest(plan):
+                orders.unlink(missing_ok=True)
+                self.assertEqual(self.left(*plan, "--dry-run"), [])
+                orders.touch()
+                self.assertEqual(set(self.left(*plan, "--dry-run")), {("books", "web1")})
+                self.assertEqual(self.left_over_http(*plan, "--dry-run")[0], ("books", "web1"))
+        self.assertEqual(self.left("drain", "web2", "--dry-run"), [])
+        self.assertEqual(self.deploy(books, "--same-nodes"), [])
+
+        self.addCleanup(self.ctl.run, "resume", "web1")
+        self.assertEqual(self.left("drain", "web1"), [("books", "web1")])
+        until(self.data(self.web2, "books").exists, self.web2.text)
+        self.assertFalse((self.data(self.web2, "books") / "orders").exists())
+        self.assertTrue(orders.exists())
+        self.wait_for_status("books has moved without its data, which was left on web1")
+        self.assertRegex(self.ctl.run("deploy", "ls", "books"), r"(?m)^data.nodes:? +web1$")
+
+    def test_fewer_copies_and_a_removal_name_the_data_and_keep_it(self):
+        pair = self.folder("pair", "eager")
+        self.deploy(pair, "--node", "web*", "--copies", "2")
+        self.wait_until_remembered("pair", "web1", "web2")
+        (_, dropped), = self.deploy(pair, "--same-nodes", "--copies", "1")
+        kept, = self.ctl.json("deploy", "ls", "pair")["select"]["nodes"]
+        self.assertEqual({dropped, kept}, {"web1", "web2"})
+        self.assertNotIn("without its data", self.ctl.run("status"))
+        until(lambda: [row["node_id"] for row in self.ctl.json("deploy", "ls", "pair")["nodes"] if row["running"]] == [kept],
+              self.ctl.text, 60)
+        self.assertEqual(self.left("deploy", "rm", "pair"), [("pair", kept)])
+        for machine in self.web1, self.web2:
+            self.assertTrue((self.data(machine, "pair") / "schema").exists())
+
+    def test_a_restarted_writer_remembers_a_machine_that_is_off_and_notices_its_new_disk(self):
+        for name in "ledger", "intact":
+            self.deploy(self.folder(name, "eager"), "--node", "web2")
+            self.wait_until_remembered(name, "web2")
+        version = self.table()["version"]
+        self.web2.stop()
+        self.ctl.stop(signal.SIGKILL)
+        self.ctl.start("coordinator", "--listen", "0.0.0.0", "--node-id", "ctl")
+        both = [("intact", "web2"), ("ledger", "web2")]
+        until(lambda: self.ctl.ran("forget", "web2", "--dry-run").returncode == 0, self.ctl.text, 60)
+        self.assertEqual(self.left("forget", "web2", "--dry-run"), both)
+        self.assertEqual(self.left("token", "join", "--replace", "web2"), both)
+        self.assertEqual(self.left("deploy", "rm", "ledger", "--dry-run"), both[1:])
+
+        shutil.rmtree(self.data(self.web2, "ledger"))
+        self.web2.start("worker")
+        self.wait_for_status("ledger has started without its data: its data folder on web2 was empty")
+        self.assertTrue((self.data(self.web2, "ledger") / "schema").exists())
+        self.assertNotIn("intact has started", self.ctl.run("status"))
+        self.assertEqual(self.table()["version"], version + 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
