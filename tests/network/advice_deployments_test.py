@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import shutil
 import signal
 import unittest
 
@@ -197,6 +198,38 @@ class Deployments(AdviceCase):
         self.ctl.ran("drain", "web1")  # it reports that the copy has nowhere to move
         self.follow(self.see("copies_missing", "pair", "resume"), "resume")
         self.assert_fixed("pair", 1, self.web1, self.web2)
+
+    def deploy_with_data(self, name):
+        """Returns the service's folder, and its data folder on web1."""
+        folder = self.deploy(name, 1, "--node", "web1", more={"service.toml": '[program]\nrun = ["sleep", "9999"]\n'})
+        self.addCleanup(self.ctl.run, "deploy", "rm", name, "--yes")
+        (data := self.web1.state / "nodes/8001/data" / name).joinpath("orders").touch()
+        until(lambda: re.search(rf'{name}(?:(?!"service).)*data_nodes', (self.web1.state / "deployments.json").read_text()),
+              self.web1.text, 60)
+        return folder, data
+
+    def test_data_left_behind_ends_when_the_copy_returns_or_the_loss_is_accepted(self):
+        folder, data = self.deploy_with_data("roamer")
+        for node in "web2", "web1", "web2":
+            self.ctl.run("deploy", folder, "--node", node, "--healthy-for", "0s")
+            if node == "web1":
+                self.assert_ended("roamer")
+            else:
+                advice = self.see("data_left_behind", "roamer", "left on web1")
+        self.follow(advice, "accept-loss")
+        self.assert_ended("roamer")
+        self.assertTrue((data / "orders").exists())
+
+    def test_data_lost_ends_when_the_loss_is_accepted_even_after_new_files_were_written(self):
+        _, data = self.deploy_with_data("wiped")
+        with self.switched_off(self.web1):
+            shutil.rmtree(data)
+        advice = self.see("data_lost", "wiped", "on web1 was empty")
+        data.mkdir(exist_ok=True)
+        (data / "new").touch()
+        self.follow(advice, "accept-loss")
+        self.assert_ended("wiped")
+        self.assertTrue((data / "new").exists())
 
     def test_placement_forbidden_ends_when_another_user_deploys_it(self):
         key = self.ctl.run("user", "add", "cleo", "--role", "viewer", "--api-key", "-q").strip()

@@ -1,14 +1,17 @@
 """Every plan that takes a copy from its data says so, and the cluster remembers which machines have data."""
 
+import contextlib
 import json
 import re
 import shutil
 import signal
 import unittest
 
+from restores import back_up, restore
 from testbed.network.bridge import done
 from testbed.network.machines import NetworkCase, cluster
-from testbed.wire import until
+from testbed.network.quorum import QuorumCase
+from testbed.wire import UnixConnection, exchange, until
 
 # With `eager` in its folder, it writes a file as soon as it starts, as a database does.
 PROGRAM = '[program]\nrun = ["sh", "-c", "[ ! -e eager ] || touch $DATA_DIR/schema; exec sleep 9999"]\n'
@@ -19,11 +22,8 @@ def left_in(text):
     return sorted(re.findall(LEFT, text))
 
 
-class LeftData(NetworkCase):
-    @classmethod
-    def setUpClass(cls):
-        net = cls.enterClassContext(cluster("ctl", "web1", "web2"))
-        cls.ctl, cls.web1, cls.web2 = net["ctl"], net["web1"], net["web2"]
+class DataCase(NetworkCase):
+    """Commands run on `ctl`."""
 
     def folder(self, name, *files):
         (folder := self.ctl.home / "work" / name).mkdir(parents=True, exist_ok=True)
@@ -59,6 +59,13 @@ class LeftData(NetworkCase):
 
     def wait_for_status(self, pattern):
         until(lambda: re.search(pattern, self.ctl.run("status")), lambda: self.ctl.run("status"), 60)
+
+
+class Plans(DataCase):
+    @classmethod
+    def setUpClass(cls):
+        net = cls.enterClassContext(cluster("ctl", "web1", "web2"))
+        cls.ctl, cls.web1, cls.web2 = net["ctl"], net["web1"], net["web2"]
 
     def test_plans_ask_live_machines_and_a_drain_still_moves_the_copy(self):
         self.ctl.run("label", "web1", "app=books")
@@ -118,6 +125,10 @@ class LeftData(NetworkCase):
         self.assertEqual(self.left("forget", "web2", "--dry-run"), both)
         self.assertEqual(self.left("token", "join", "--replace", "web2"), both)
         self.assertEqual(self.left("deploy", "rm", "ledger", "--dry-run"), both[1:])
+        with contextlib.closing(UnixConnection(str(self.ctl.state / "nodes/8001/run/api.sock"))) as node:
+            token = exchange(node, "POST", "/auth/token", {"node_id": "test"}).json["access_token"]
+            response = exchange(node, "DELETE", "/admin/nodes/web2?dry_run=1", None, token)
+        self.assertEqual(left_in("\n".join(response.json["warnings"])), both)
 
         shutil.rmtree(self.data(self.web2, "ledger"))
         self.web2.start("worker")
@@ -125,6 +136,31 @@ class LeftData(NetworkCase):
         self.assertTrue((self.data(self.web2, "ledger") / "schema").exists())
         self.assertNotIn("intact has started", self.ctl.run("status"))
         self.assertEqual(self.table()["version"], version + 1)
+
+
+class Coordinators(DataCase, QuorumCase):
+    def test_the_record_returns_after_a_restore_and_outlasts_the_writer(self):
+        self.start_single("web1")
+        self.ctl, web1 = self.hub, self.workers[0]
+        self.deploy(self.folder("books"), "--node", "web1")
+        back_up(self.hub)
+        (self.data(web1, "books") / "orders").touch()
+        self.wait_until_remembered("books", "web1")
+        restore(self.hub)
+        self.wait_until_remembered("books", "web1")
+
+        for machine in self.hubs[1:]:
+            self.add(machine)
+        self.wait_for_all()
+        web1.stop()
+        writer = self.writer()
+        writer.stop(signal.SIGKILL)
+        self.ctl = self.others(writer)[0]
+        until(lambda: self.writer(self.ctl) is not writer, self.logs, 60)
+        self.assertEqual(self.left("forget", "web1", "--dry-run"), [("books", "web1")])
+        shutil.rmtree(self.data(web1, "books"))
+        web1.start("worker")
+        self.wait_for_status("books has started without its data")
 
 
 if __name__ == "__main__":
