@@ -93,6 +93,8 @@ void note_data_left(const Deployment& before, Deployment& after) {
   const bool is_undone = !is_new && after.rollout.is_rolling_back && !before.rollout.is_rolling_back;
   const bool is_placed_anew = !is_new && !is_undone && before.select.nodes != after.select.nodes;
   for (const std::string& node : after.data_nodes) {
+    // A stateful copy that was moved does not start without data.
+    if (std::ranges::count(after.moved_from, node) > 0) continue;
     const bool has_returned = (after.epochs.contains(node) && !before.epochs.contains(node)) ||
                               (is_new && after.rollout.find(node) != nullptr) ||
                               (is_undone && std::ranges::count(before.rollout.removes, node) > 0);

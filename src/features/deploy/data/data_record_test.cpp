@@ -10,6 +10,7 @@
 #include "deploy/data/data_warnings.hpp"
 #include "deploy/placement/copy_survey.hpp"
 #include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "fleet/left_data.hpp"
 #include "model/protocol_level.hpp"
@@ -112,6 +113,23 @@ TEST_F(DataRecord, no_news_ends_the_entry_of_a_stateful_copy) {
   tell('a', DataNews::found);
   EXPECT_FALSE(tell('a', DataNews::emptied));
   EXPECT_FALSE(tell('a', DataNews::lost));
+}
+
+TEST_F(DataRecord, a_loss_can_be_accepted_after_the_service_has_become_stateful) {
+  deploy({"a"});
+  tell('a', DataNews::found);
+  tell('a', DataNews::lost);
+  db().stateful_packages = {db().package};
+  node('a').reports["db"].has_data = true;
+  EXPECT_FALSE(may_miss_data(plan_accepted_loss(db(), "a", fleet_).value().next));
+}
+
+TEST_F(DataRecord, a_stateful_copy_that_is_moved_causes_no_warning) {
+  deploy({"a", "b"}, WantedCopies{1});
+  tell('a', DataNews::found);
+  db().stateful_packages = {db().package};
+  commit(plan_move(db(), "a", "b", fleet_).value().next);
+  EXPECT_FALSE(may_miss_data(db()));
 }
 
 TEST_F(DataRecord, a_move_leaves_data_behind_until_the_copy_returns) {

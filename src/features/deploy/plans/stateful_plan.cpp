@@ -232,7 +232,9 @@ Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::stri
       known != nullptr && known->responds() ? known->report(service) : nullptr;
   const bool holds_stateful = current.is_stateful() && lists_id(selected_ids(current, fleet), node);
   const bool gives_up_place = holds_stateful && current.copies && !is_present(fleet, node);
-  if (holds_stateful && report != nullptr && report->has_data == true)
+  // It may have lost its data, and written new files, before it became stateful.
+  if (holds_stateful && report != nullptr && report->has_data == true &&
+      !lists_id(current.data_lost_on, node))
     return fail(
         Errc::conflict,
         fmt::format("{}: its data folder on {} has files, so there is no loss to accept", service, node));
