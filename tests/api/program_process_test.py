@@ -1,6 +1,7 @@
 """What a program gets from a real node, and what remains when it ends."""
 
 import json
+import re
 import signal
 import unittest
 from pathlib import Path
@@ -60,6 +61,14 @@ class Worker(unittest.TestCase):
         shown = next(line for line in self.node.log().splitlines() if "its last output" in line)
         self.assertIn("cannot log in with ***", shown)
         self.assertNotRegex(shown, r"pa\$\$word|second 'line")
+
+    def test_the_latest_crash_reports_are_kept_and_other_files_stay(self):
+        self.node.folders.put("shop", {"core.py": "", "service.toml": """[program]
+            run = ["sh", "-c", "ls core.py && for n in 1 2 3 4 5 6 7; do echo $n > hs_err_pid$n.log; done; exit 134"]"""})
+        self.node.wait_log("its crash report is in")
+        folder = Path(re.search(r"its crash report is in (\S+\.log)", self.node.log())[1]).parent
+        until(lambda: self.node.log().count("| core.py") > 1, "a second start")
+        until(lambda: sorted(file.name[-5] for file in folder.iterdir()) == [*"34567"], "five reports")
 
     def test_a_child_that_ignores_the_stop_signal_is_killed_with_a_warning(self):
         self.put()

@@ -70,10 +70,17 @@ class Starting(RunnerCase):
         self.assertFalse((node.folder / "ran").exists())
         self.played().start(SERVER, port=self.port).expect("ready")
 
+    def test_a_program_with_a_udp_port_gets_advice_that_works(self):
+        server = ["python3", "-S", "-c", "import os, socket; server = socket.socket(type=socket.SOCK_DGRAM); "
+                  "server.bind((os.environ['HOST'], int(os.environ['PORT']))); server.recv(1)"]
+        message = self.played().start(server, port=self.port, start_ms=2000).expect("failed")["message"]
+        self.assertRegex(message, rf'port {self.port} with UDP only.*set program.check .* \["true"\]')
+        self.played().start(server, port=self.port, check_command=["true"]).expect("ready")
+
     def test_a_worker_that_exits_at_once_has_not_started(self):
         failure = self.played().start(["sh", "-c", "seq 30; printf last; exit 3"]).expect("failed")
         self.assertEqual(failure["message"], "sh exited with status 3")
-        self.assertEqual(failure["output"].split(), [*map(str, range(22, 31)), "last"])
+        self.assertEqual(failure["output"].splitlines(), [*"123456", "... 15 lines left out ...", *map(str, range(22, 31)), "last"])
         self.assertIn("must keep running", self.played().start(["true"]).expect("failed")["message"])
 
     def test_a_daemon_is_ended_and_told_to_stay_in_the_foreground(self):

@@ -11,6 +11,7 @@
 
 #include "base/processes/process_limits.hpp"
 #include "base/processes/signal_text.hpp"
+#include "base/text/readable_output.hpp"
 #include "host/process_fence.hpp"
 #include "host/stated_level.hpp"
 
@@ -133,7 +134,8 @@ void HostProcess::count_dropped(std::int64_t lines) {
   lines_dropped_ += static_cast<std::uint64_t>(std::min(lines, max_lines));
 }
 
-void HostProcess::on_output(LogLevel level, std::string_view line) {
+void HostProcess::on_output(LogLevel level, std::string_view written) {
+  const std::string line = log_.masked(without_terminal_codes(written));  // a code may have divided a secret
   if (level == LogLevel::warn) remember_line(line);
   if (uses_stated_levels_) level = stated_level(line).value_or(level);
   if (log_.enabled(level) && may_log()) log_.write_unfiltered(level, logger_, line);

@@ -69,7 +69,7 @@ class HostProcess {
 
  private:
   HostProcess(Loop& loop, Log& log, std::string logger, const ProcessSettings::Limits& limits, Ended ended);
-  void on_output(LogLevel level, std::string_view line);
+  void on_output(LogLevel level, std::string_view written);
   void on_exit(const ChildResult& result);
   void log_dropped_lines();
   void remember_line(std::string_view line);

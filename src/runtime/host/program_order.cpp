@@ -1,8 +1,11 @@
 #include "host/program_order.hpp"
 
 #include <ranges>
+#include <span>
 
+#include "base/log/log_line.hpp"
 #include "base/secrets/known_secrets.hpp"
+#include "base/text/readable_output.hpp"
 #include "base/text/trimmed.hpp"
 #include "framework/viewer_reason.hpp"
 
@@ -10,7 +13,8 @@ namespace p2p {
 namespace {
 
 constexpr std::int64_t max_order_ms = std::int64_t{1} << 40;  ///< fits into nanoseconds
-constexpr std::size_t max_failure_lines = 10, max_failure_line = 300, max_failure_cause = 2000;
+constexpr std::size_t max_failure_lines = 24, max_failure_line = 300, max_failure_cause = 2000;
+constexpr std::size_t max_failure_output = 4000;  ///< coordinators keep 4096 bytes of it
 
 Value order_list(const std::vector<std::string>& texts) { return Array(texts.begin(), texts.end()); }
 
@@ -42,11 +46,26 @@ Number order_number(const Value& number, std::int64_t most) {
 }
 
 /// A program's output must not control the reader's terminal.
-std::string failure_line(std::string_view text, std::size_t most) {
-  while (most > 0 && most < text.size() && (text[most] & 0xc0) == 0x80) --most;  // within a character
-  std::string line(text.substr(0, most));
-  std::ranges::replace_if(line, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; }, ' ');
-  return text.size() > most ? line + "..." : line;
+std::string failure_line(std::string_view written, std::size_t most) {
+  std::string text = escape_control(with_expanded_tabs(written));
+  if (text.size() <= most) return text;
+  while (most > 0 && (text[most] & 0xc0) == 0x80) --most;  // within a character
+  return text.substr(0, most) + "...";
+}
+
+/// Masks twice, because a colour code may divide a secret, and a secret may contain one.
+std::string readable_text(const Value& text) {
+  return masked_text(without_terminal_codes(masked_text(order_text(text))));
+}
+
+/// Long lines are shortened until all fit.
+std::string failure_output(std::span<const std::string_view> lines) {
+  constexpr std::size_t step = 20;
+  for (std::size_t width = max_failure_line;; width -= step) {
+    std::string text;
+    for (const std::string_view line : lines) text += "\n  " + failure_line(line, width);
+    if (text.size() <= max_failure_output) return text;
+  }
 }
 
 }  // namespace
@@ -67,7 +86,8 @@ Value to_value(const ProgramOrder& order) {
                {"stop_ms", order.stop_timeout.count()},
                {"check_ms", order.check_timeout.count()},
                {"trial_ms", order.trial.count()},
-               {"start_limit", order.start_limit}};
+               {"start_limit", order.start_limit},
+               {"crash_dir", order.crash_dir}};
 }
 
 Result<ProgramOrder> parse_program_order(const Value& document) try {
@@ -88,6 +108,7 @@ Result<ProgramOrder> parse_program_order(const Value& document) try {
       .check_timeout = order_number<milliseconds>(document["check_ms"], max_order_ms),
       .trial = order_number<milliseconds>(document["trial_ms"], max_order_ms)};
   if (document["start_limit"].is_string()) order.start_limit = document["start_limit"].as_string();
+  order.crash_dir = order_text(document["crash_dir"]);
   if (order.settings.run.empty()) return fail(Errc::invalid_params, "the node has named no program to run");
   return order;
 } catch (const Error& error) {
@@ -95,15 +116,17 @@ Result<ProgramOrder> parse_program_order(const Value& document) try {
 }
 
 std::string program_failure_text(const Value& params) {
-  std::string text = failure_line(masked_text(order_text(params["message"])), max_failure_cause);
-  const std::string output = masked_text(order_text(params["output"]));
+  std::string cause = readable_text(params["message"]);
+  std::ranges::replace(cause, '\n', ' ');
+  std::string text = failure_line(cause, max_failure_cause);
+  const std::string output = readable_text(params["output"]);
   std::vector<std::string_view> lines;
-  for (const auto line : std::views::split(output, '\n'))
-    if (!trimmed(std::string_view(line)).empty()) lines.emplace_back(line);
+  for (const auto part : std::views::split(output, '\n')) {
+    const std::string_view line(part);
+    if (!trimmed(line, " \t\r").empty()) lines.push_back(line.substr(0, line.find_last_not_of('\r') + 1));
+  }
   if (!lines.empty()) text += program_output_heading;
-  for (std::size_t i = lines.size() - std::min(lines.size(), max_failure_lines); i < lines.size(); ++i)
-    text += "\n  " + failure_line(lines[i], max_failure_line);
-  return text;
+  return text + failure_output(std::span(lines).last(std::min(lines.size(), max_failure_lines)));
 }
 
 }  // namespace p2p

@@ -17,6 +17,7 @@ struct ProgramOrder {
   std::chrono::milliseconds start_timeout{30'000}, stop_timeout{30'000}, check_timeout{5'000};
   std::chrono::milliseconds trial{0};          ///< if set, a second check must pass this long after the first
   std::string start_limit = "timeouts.start";  ///< where `start_timeout` comes from, for messages
+  std::string crash_dir{};                     ///< where crash reports are kept; empty: nowhere
 
   [[nodiscard]] bool operator==(const ProgramOrder&) const = default;
 };
@@ -24,7 +25,7 @@ struct ProgramOrder {
 [[nodiscard]] Value to_value(const ProgramOrder& order);
 [[nodiscard]] Result<ProgramOrder> parse_program_order(const Value& document);
 
-/// From the `params` of `failed`: the cause, then the program's last lines. Secrets are masked.
+/// From the `params` of `failed`: the cause, then an excerpt of the program's output. Secrets are masked.
 [[nodiscard]] std::string program_failure_text(const Value& params);
 
 }  // namespace p2p

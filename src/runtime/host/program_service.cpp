@@ -1,5 +1,6 @@
 #include "host/program_service.hpp"
 
+#include <filesystem>
 #include <utility>
 
 #include "base/json/json.hpp"
@@ -110,6 +111,12 @@ Task<> ProgramService::initialize_process() {
   if (port_ && order_.settings.check_path.empty() && order_.settings.check_command.empty() &&
       !launch.ports->served_last(launch.folder, version_))
     order_.trial = new_version_trial;
+  // Not in the data folder, which would then count as having data.
+  order_.crash_dir =
+      host().unit() != nullptr
+          ? host().unit()->folders().cache + "/crashes"
+          : (std::filesystem::path(data_dir()).parent_path().parent_path() / "crashes" / launch.folder)
+                .string();
   const Value ready = co_await greet(Value{{"program", to_value(std::as_const(order_))}});
   if (ready["pid"].kind() == Value::Kind::integer) pid_ = ready["pid"].as_int();
   confirms_endpoints_ = ready["confirms_endpoints"] == Value(true);

@@ -151,8 +151,17 @@ void ProgramCheck::cancel() {
 }
 
 std::string ProgramCheck::address_hint() const {
+  const std::vector<pid_t> processes = descendants();
+  const std::vector<Endpoint> tcp = listening_addresses(processes);
+  const auto has_port = [this](const Endpoint& at) { return at.port == address_.port; };
+  if (command_.argv.empty() && std::ranges::none_of(tcp, has_port) &&
+      std::ranges::any_of(udp_addresses(processes), has_port))
+    return fmt::format(
+        "; it uses port {} with UDP only, but the check connects with TCP; set program.check to a command "
+        "that tests the program, or to [\"true\"] (docs/reference/service-toml.md#udp)",
+        address_.port);
   std::string others;
-  for (const Endpoint& at : listening_addresses(descendants())) {
+  for (const Endpoint& at : tcp) {
     if (at == address_ || (at.port == address_.port && at.is_unspecified() && at.v6 >= address_.v6))
       return {};
     others += (others.empty() ? "" : ", ") + at.text();

@@ -33,7 +33,7 @@ class ProgramCheck {
   void cancel();
   /// Of the running command, which this object reaps; otherwise 0.
   [[nodiscard]] pid_t pid() const { return child_ ? child_->pid() : 0; }
-  /// "; it listens on ...", if the program listens only where it is not expected.
+  /// "; it listens on ...", if the program listens only where it is not expected, or only with UDP.
   [[nodiscard]] std::string address_hint() const;
   /// Hides all the program's variables, for texts that the node does not mask.
   [[nodiscard]] std::string masked(std::string_view text, bool is_whole = true) const;

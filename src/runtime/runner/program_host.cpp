@@ -7,6 +7,7 @@
 
 #include "base/processes/signal_text.hpp"
 #include "host/group_usage.hpp"
+#include "runner/crash_reports.hpp"
 #include "runner/descendants.hpp"
 
 namespace p2p {
@@ -234,18 +235,21 @@ void ProgramHost::end(const Error& why) {
   kill_descendants();
   place_.remove_secrets();
   release_output({});
+  const bool keeps_reports = pid_ > 0 && !order_.crash_dir.empty();
+  const std::string reports = keeps_reports ? keep_crash_reports(place_.directory, order_.crash_dir) : "";
+  if (!reports.empty() && shutdown_id_) output_.warn(name() + " has stopped" + reports);
   output_.finish();
   report_dropped_output();
-  const std::string cause = start_failure_.value_or(why).message();
+  const std::string cause = start_failure_.value_or(why).message() + reports;
   if (channel_ && shutdown_id_)
     channel_->send_response(*shutdown_id_, Value::object());
   else if (channel_)
     channel_->send_notification(
         "failed", Value{{"message", cause},
-                        {"output", output_.last_lines()},
+                        {"output", output_.excerpt()},
                         {"timed_out", start_failure_ && start_failure_->code() == Errc::timeout}});
   else if (check_)
-    std::fputs(check_->masked(cause + '\n' + output_.last_lines()).c_str(), stderr);
+    std::fputs(check_->masked(cause + '\n' + output_.excerpt()).c_str(), stderr);
   loop_.post([this] { ended_(status_.value_or(W_EXITCODE(1, 0))); });  // after the channel has sent that
 }
 

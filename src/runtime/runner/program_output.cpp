@@ -11,7 +11,6 @@ namespace {
 
 constexpr std::size_t max_buffered_output = 1024 * 1024;
 constexpr std::size_t max_output_line = 128 * 1024;  ///< far more than the node logs of a line
-constexpr std::size_t max_last_lines = 10, max_last_line = 2048;
 constexpr std::chrono::milliseconds output_pause{10};
 
 }  // namespace
@@ -31,7 +30,7 @@ Result<ProgramOutput::Pipes> ProgramOutput::open() {
 
 void ProgramOutput::attach(Pipes node, SecretMask unknown) {
   mask_ = std::move(unknown);
-  for (std::string& line : last_lines_) mask(line);
+  excerpt_.edit([this](std::string& line) { mask(line); });
   for (std::size_t i = 0; i < node.size(); ++i) {
     Stream& stream = streams_[i];
     if (int unread = 0; ::ioctl(stream.node.get(), FIONREAD, &unread) == 0)  // by the previous node
@@ -72,10 +71,7 @@ void ProgramOutput::end_line(Stream& stream) {
     stream.buffer += line;
   else
     dropped_ += line.size();
-  if (line.size() > max_last_line) line = "(a long line; see the log)\n";
-  if (line == "\n" || (!last_lines_.empty() && last_lines_.back() == line)) return;
-  last_lines_.push_back(std::move(line));
-  if (last_lines_.size() > max_last_lines) last_lines_.pop_front();
+  excerpt_.add(std::move(line));
 }
 
 void ProgramOutput::warn(const std::string& text) {
@@ -124,12 +120,6 @@ void ProgramOutput::finish() {
     flush();
   }
   for (Stream& stream : streams_) dropped_ += std::exchange(stream.buffer, {}).size();
-}
-
-std::string ProgramOutput::last_lines() const {
-  std::string text;
-  for (const std::string& line : last_lines_) text += line;
-  return text;
 }
 
 }  // namespace p2p

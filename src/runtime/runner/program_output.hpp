@@ -5,7 +5,6 @@
 #pragma once
 
 #include <array>
-#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "base/result.hpp"
 #include "base/secrets/secret_mask.hpp"
 #include "net/loop/fd_watch.hpp"
+#include "runner/output_excerpt.hpp"
 
 namespace p2p {
 
@@ -31,7 +31,7 @@ class ProgramOutput {
   void warn(const std::string& text);
   /// After the program's end: passes on the rest, and waits up to a second for the node to take it.
   void finish();
-  [[nodiscard]] std::string last_lines() const;
+  [[nodiscard]] std::string excerpt() const { return excerpt_.text(); }
   /// The bytes that were dropped since the last call.
   [[nodiscard]] std::size_t take_dropped() { return std::exchange(dropped_, 0); }
 
@@ -53,7 +53,7 @@ class ProgramOutput {
   Loop& loop_;
   std::array<Stream, 2> streams_;
   SecretMask mask_;
-  std::deque<std::string> last_lines_;
+  OutputExcerpt excerpt_;
   std::size_t dropped_ = 0;  // bytes
   Executor::TimerId retry_ = 0;
 };

@@ -29,6 +29,14 @@ void lower_own_limit(int which, rlim_t most) {
   ::setrlimit(which, &limit);
 }
 
+/// They contain secrets. Only the soft limit is lowered, so that a program can ask for them.
+void turn_off_core_dumps() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_CORE, &limit) != 0) return;
+  limit.rlim_cur = 0;
+  ::setrlimit(RLIMIT_CORE, &limit);
+}
+
 /// Makes the kernel kill this process when the other end closes (fcntl(2), F_SETSIG).
 Result<void> arm_lifeline(int lifeline) {
   if (::fcntl(lifeline, F_SETOWN, ::getpid()) != 0 || ::fcntl(lifeline, F_SETSIG, SIGKILL) != 0 ||
@@ -179,7 +187,7 @@ void Runner::report_exit(int status, int signal) {
 }
 
 Result<void> Runner::host_program(RunnerMessage& order) {
-  lower_own_limit(RLIMIT_CORE, 0);
+  turn_off_core_dumps();
   if (const std::int64_t files = order.number("open_files"); files > 0)
     lower_own_limit(RLIMIT_NOFILE, static_cast<rlim_t>(files));
   const ProgramPlace place{order.text("directory"), folder_ + "/secrets", order.all("variable")};

@@ -110,10 +110,10 @@ void find_processes(const Socket& socket, PortHolder& holder) {
   if (!holder.certain) holder.processes = std::move(likely);
 }
 
-std::vector<ProcNetRow> tcp_sockets() {
+std::vector<ProcNetRow> sockets_of_protocol(const char* protocol) {
   std::vector<ProcNetRow> rows;
-  for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
-    std::ifstream table(path);
+  for (const char* version : {"", "6"}) {
+    std::ifstream table(fmt::format("/proc/net/{}{}", protocol, version));
     for (std::string line; std::getline(table, line);)
       if (auto row = read_proc_net(line)) rows.push_back(std::move(*row));
   }
@@ -129,22 +129,31 @@ std::set<std::string> sockets_of(const fs::path& process) {
   return links;
 }
 
-}  // namespace
-
-std::vector<Endpoint> listening_addresses(const std::vector<pid_t>& pids) {
+std::vector<Endpoint> waiting_addresses(const std::vector<pid_t>& pids, const char* protocol,
+                                        std::string_view state) {
   std::set<std::string> sockets;
   for (const pid_t pid : pids) sockets.merge(sockets_of(fmt::format("/proc/{}", pid)));
   std::vector<Endpoint> addresses;
-  for (const ProcNetRow& row : tcp_sockets())
-    if (row.state == "0A" && sockets.contains(fmt::format("socket:[{}]", row.inode)))
+  for (const ProcNetRow& row : sockets_of_protocol(protocol))
+    if (row.state == state && sockets.contains(fmt::format("socket:[{}]", row.inode)))
       addresses.push_back(row.local.unmapped());
   return addresses;
+}
+
+}  // namespace
+
+std::vector<Endpoint> listening_addresses(const std::vector<pid_t>& pids) {
+  return waiting_addresses(pids, "tcp", "0A");
+}
+
+std::vector<Endpoint> udp_addresses(const std::vector<pid_t>& pids) {
+  return waiting_addresses(pids, "udp", "07");
 }
 
 std::optional<PortHolder> public_client_of(const Endpoint& node,
                                            const std::function<bool(const Endpoint&)>& is_public) {
   std::vector<Socket> listening, connected;
-  for (const ProcNetRow& row : tcp_sockets()) {
+  for (const ProcNetRow& row : sockets_of_protocol("tcp")) {
     const Socket socket{row.local, row.uid, false, fmt::format("socket:[{}]", row.inode)};
     if (row.state == "0A" && is_public(row.local)) listening.push_back(socket);
     if (row.state == "01" && row.remote.port == node.port && row.remote.is_loopback())

@@ -38,6 +38,8 @@ struct PortHolder {
 
 /// Where these processes accept TCP connections.
 [[nodiscard]] std::vector<Endpoint> listening_addresses(const std::vector<pid_t>& pids);
+/// Where they receive UDP datagrams from anyone.
+[[nodiscard]] std::vector<Endpoint> udp_addresses(const std::vector<pid_t>& pids);
 
 /// A process that has a connection to the port `node` on loopback, and itself listens on an address for which
 /// `is_public` holds, as a reverse proxy does. Sees only connections that are open now.

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/readable_output.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {
@@ -28,6 +29,10 @@ std::tm local_time(WallTime time) {
   std::tm parts{};
   ::localtime_r(&seconds, &parts);
   return parts;
+}
+
+std::string log_message_text(const Value& message) {
+  return cell_text(message.is_string() ? Value(with_expanded_tabs(message.as_string())) : message);
 }
 
 bool is_standard_field(std::string_view name) {
@@ -62,7 +67,7 @@ std::string log_line_text(const Value& line, const Terminal& terminal) {
   std::string text =
       fmt::format("{} | {} | {} | {} | {}", cell_text(line["node"]), local_time_text(line["timestamp"]),
                   terminal.paint_out(colour_of_log_level(level), fmt::format("{:<5}", level)),
-                  cell_text(line["logger"]), cell_text(line["message"]));
+                  cell_text(line["logger"]), log_message_text(line["message"]));
   const Value fields = log_line_fields(line);
   for (const auto& [name, value] : fields.as_object())
     text += fmt::format("  {}={}", cell_text(Value(name)), cell_text(value));
