@@ -8,6 +8,7 @@
 // Threads: the main loop, unless a function says otherwise.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -30,6 +31,7 @@ struct LogFilter {
   bool follow = false;                             ///< go on with new lines
   /// The position of the last line that the reader has: go on there, without `tail`. Only with `follow`.
   std::string after{};
+  std::chrono::milliseconds search_time{6000};  ///< for older lines of `services` in the journal
 };
 
 /// The lines of one reader, from the oldest to the newest; without `follow` by their times.
@@ -45,6 +47,8 @@ class LogLines {
   /// Calls `callback` once when there are new lines, at once if there are any. It is called by any thread and
   /// must only post. An empty one ends the wait: afterwards the former one is not called.
   virtual void notify(std::function<void()> callback) = 0;
+  /// Whether past lines are still being looked for, so that `next` has more after `notify`, even without `follow`.
+  [[nodiscard]] virtual bool is_searching() const { return false; }
 };
 
 /// Which entries of the machine's systemd journal to read. What is empty filters nothing.

@@ -82,17 +82,21 @@ Stream<Value> Run::read_log(std::string level, std::vector<std::string> logger,
   filter.before = position_in(before);
   filter.follow = follow;
   filter.after = std::move(after);
+  // The caller should get what was found, and not a timeout.
+  const Context& call = co_await this_call();
+  filter.search_time = std::clamp(std::chrono::milliseconds(call.remaining().milliseconds() / 4 * 3),
+                                  std::chrono::milliseconds(1), filter.search_time);
   const std::unique_ptr<LogLines> lines = records().read_log(filter);
   while (true) {
     std::vector<Value> rows = lines->next();
     for (Value& row : rows) co_yield std::move(row);
     if (!rows.empty()) continue;
-    if (!follow) co_return;
+    if (!follow && !lines->is_searching()) co_return;
     {
       const NewLines wait(*this, *lines);
       co_await wait.arrived();
     }
-    co_await sleep(pause_between_reads);
+    if (!lines->is_searching()) co_await sleep(pause_between_reads);
   }
 }
 

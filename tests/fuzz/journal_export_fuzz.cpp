@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/json/json.hpp"
+#include "base/log/service_journal.hpp"
 #include "records/journal/journal_query.hpp"
 
 namespace {
@@ -18,6 +19,7 @@ std::string rows_of(std::string_view bytes, std::size_t piece) {
       const std::string row = p2p::json::dump(p2p::journal_row(entry, "web-1"));
       if (entry.message.size() > p2p::JournalEntry::max_message || !p2p::json::parse(row)) std::abort();
       rows += row;
+      if (const auto line = p2p::JournalledLine::read(entry.service_line)) rows += line->text();
     }
   return rows;
 }
@@ -27,5 +29,6 @@ std::string rows_of(std::string_view bytes, std::size_t piece) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   if (rows_of(bytes, 1) != rows_of(bytes, size)) std::abort();
+  if (const auto line = p2p::JournalledLine::read(bytes)) (void)line->text();
   return 0;
 }

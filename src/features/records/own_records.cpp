@@ -7,6 +7,7 @@
 #include <unordered_set>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "audit/exec_actions.hpp"
 #include "base/json/json.hpp"
@@ -15,6 +16,7 @@
 #include "records/journal/journal_readers.hpp"
 #include "records/logs/log_query.hpp"
 #include "records/logs/log_reading.hpp"
+#include "records/logs/service_log.hpp"
 #include "records/paging/cluster_cursor.hpp"
 #include "records/traces/trace_rows.hpp"
 #include "service_layer/lists/list_query.hpp"
@@ -106,12 +108,30 @@ bool has_text(const TracedCall& call, std::string_view lowercase_text) {
 
 }  // namespace
 
+OwnRecords::OwnRecords(Sources sources, std::string node_id)
+    : sources_(std::move(sources)),
+      node_id_(std::move(node_id)),
+      run_(sources_.writer != nullptr ? sources_.writer->run()
+                                      : static_cast<std::uint64_t>(sources_.clock.wall().time_since_epoch() /
+                                                                   std::chrono::milliseconds(1))) {}
+
 std::unique_ptr<system_service::LogLines> OwnRecords::read_log(const system_service::LogFilter& filter) {
-  LogOrigin origin{node_id_, fmt::format("{:x}", started_.time_since_epoch() / std::chrono::milliseconds(1))};
+  const LogOrigin origin{node_id_, run_};
   const WallTime now = sources_.clock.wall();
-  if (!filter.follow) return std::make_unique<LogPage>(sources_.log, std::move(origin), filter, now);
-  return std::make_unique<LogReading>(LogReading::Source{sources_.log, std::move(origin), log_readers_},
-                                      filter, now);
+  const auto follow = [&](const system_service::LogFilter& from) {
+    return std::make_unique<LogReading>(LogReading::Source{sources_.log, origin, log_readers_}, from, now);
+  };
+  const ServiceJournal* journal = sources_.writer != nullptr ? sources_.writer->service_journal() : nullptr;
+  if (journal == nullptr || filter.services.empty()) {
+    if (filter.follow) return follow(filter);
+    return std::make_unique<LogPage>(sources_.log, origin, filter, now);
+  }
+  const auto history = std::make_shared<ServiceHistory>(
+      ServiceHistory::Source{sources_.log, node_id_, run_, ::getuid(), journal->journal_namespace()}, filter,
+      now);
+  system_service::LogFilter rest = filter;
+  rest.after = history->end();
+  return std::make_unique<ServiceLog>(history, *sources_.journal, filter.follow ? follow(rest) : nullptr);
 }
 
 std::unique_ptr<system_service::JournalLines> OwnRecords::read_journal(

@@ -33,9 +33,9 @@ class OwnRecords final : public system_service::NodeRecords {
     std::function<Value()> problems = {};
     std::function<Result<Value>()> verify_audit = {};  ///< blocks
     JournalReaders* journal = nullptr;
+    const Log* writer = nullptr;  ///< of `log`
   };
-  OwnRecords(Sources sources, std::string node_id)
-      : sources_(std::move(sources)), node_id_(std::move(node_id)), started_(sources_.clock.wall()) {}
+  OwnRecords(Sources sources, std::string node_id);
   OwnRecords(const OwnRecords&) = delete;
   OwnRecords& operator=(const OwnRecords&) = delete;
   ~OwnRecords() = default;
@@ -55,7 +55,7 @@ class OwnRecords final : public system_service::NodeRecords {
  private:
   const Sources sources_;
   const std::string node_id_;
-  const WallTime started_;
+  const std::uint64_t run_;  // as in LogPosition
   std::set<LogReading*> log_readers_;
 };
 

@@ -103,10 +103,10 @@ class RecordsFeature final : public Feature {
         copies_(node),
         disk_(node, copies_),
         journal_(loop, node.facts.node_id, program_path(node.config)),
-        records_(
-            {node.log.ring(), node.audit, node.traces, [&node] { return node.view.own_load(); }, node.clock,
-             [&node] { return node.view.own_problems(); }, [this] { return checks_.verify(); }, &journal_},
-            node.facts.node_id) {
+        records_({node.log.ring(), node.audit, node.traces, [&node] { return node.view.own_load(); },
+                  node.clock, [&node] { return node.view.own_problems(); },
+                  [this] { return checks_.verify(); }, &journal_, &node.log},
+                 node.facts.node_id) {
     for (const auto& routes :
          {log_routes(), journal_routes(), event_routes(node), audit_routes(std::move(retired))})
       node.add_routes(routes);

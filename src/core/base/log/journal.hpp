@@ -10,6 +10,8 @@ namespace p2p {
 
 /// Whether `fd` is connected to the journal, as stderr of a unit is by default.
 [[nodiscard]] bool is_journal(int fd);
+/// The folder with the sockets of that journal; empty if `fd` is something else.
+[[nodiscard]] std::string journal_folder(int fd);
 
 [[nodiscard]] constexpr std::string_view journal_prefix(LogLevel level) noexcept {
   switch (level) {

@@ -4,9 +4,12 @@
 #include <mutex>
 
 #include <p2p/detail/runtime.hpp>
+#include <unistd.h>
 
+#include "base/log/journal.hpp"
 #include "base/log/log_deduplicator.hpp"
 #include "base/log/log_sink.hpp"
+#include "base/log/service_journal.hpp"
 #include "base/secrets/known_secrets.hpp"
 
 namespace p2p {
@@ -34,6 +37,8 @@ struct Log::Output {
   LogDeduplicator deduplicator;
   std::atomic<WallTime::rep> next_summary{never};
   std::unique_ptr<const std::string> node;
+  WallTime created{};
+  std::optional<ServiceJournal> journal;  // set before `node_`, which publishes it
 };
 
 Log::Log(LogLevel level, Format format, const std::string& file, const Clock* clock, std::size_t ring_lines)
@@ -52,12 +57,25 @@ Log::Log(LogLevel level, Format format, const std::string& file, const Clock* cl
         dropped);
     return format_line(line);
   });
+  output_->created = clock_.wall();
 }
 Log::~Log() = default;
 
+std::uint64_t Log::run() const noexcept {
+  return static_cast<std::uint64_t>(output_->created.time_since_epoch() / std::chrono::milliseconds(1));
+}
+
 void Log::set_node(std::string node) {
   output_->node = std::make_unique<const std::string>(std::move(node));
+  if (std::string folder = journal_folder(STDERR_FILENO); !folder.empty() && !output_->journal)
+    output_->journal.emplace(std::move(folder), *output_->node, run());
   node_.store(output_->node.get(), std::memory_order_release);
+}
+
+const ServiceJournal* Log::service_journal() const noexcept {
+  const bool is_used = node_.load(std::memory_order_acquire) != nullptr && output_->journal &&
+                       output_->sink.writes_to_journal();
+  return is_used ? &*output_->journal : nullptr;
 }
 
 std::string Log::format_line(const LogLine& line) const {
@@ -103,8 +121,14 @@ void Log::write_line(LogLevel level, std::string_view logger, std::string_view m
 }
 
 void Log::emit(LogLine line) {
-  output_->sink.write_line(format_line(line), line.level);
-  ring_.add(std::move(line));
+  const std::string text = format_line(line);
+  if (service_journal() == nullptr) {
+    output_->sink.write_line(text, line.level);
+    ring_.add(std::move(line));
+    return;
+  }
+  const LogRing::Line numbered = ring_.add(std::move(line));
+  if (!output_->journal->write(*numbered, text)) output_->sink.write_line(text, numbered->level);
 }
 
 void Log::write_summaries(WallTime now) {
@@ -138,7 +162,10 @@ void Log::tick() {
 
 Result<void> Log::reopen(const std::string& file) { return output_->sink.open(file); }
 
-std::uint64_t Log::dropped() const noexcept { return output_->sink.dropped(); }
+std::uint64_t Log::dropped() const noexcept {
+  const bool has_journal = node_.load(std::memory_order_acquire) != nullptr && output_->journal;
+  return output_->sink.dropped() + (has_journal ? output_->journal->dropped() : 0);
+}
 
 void Log::format(LogLevel level, std::string_view logger, fmt::string_view text, fmt::format_args values) {
   fmt::memory_buffer message;

@@ -25,6 +25,7 @@
 
 namespace p2p {
 
+class ServiceJournal;
 struct LogField;  // <p2p/detail/runtime.hpp>
 
 /// While it lives, log lines of this thread belong to the given request.
@@ -64,7 +65,8 @@ class Log {
   void set_level(LogLevel level) noexcept {
     level_.store(static_cast<int>(level), std::memory_order_relaxed);
   }
-  /// The member `node` of JSON lines. Call once, when the id is known.
+  /// The member `node` of JSON lines. Call once, when the id is known. From then on, the lines of services go to
+  /// systemd's journal with fields, if stderr is connected to it.
   void set_node(std::string node);
 
   /// Opens `file` (stderr when it is empty) and continues there, even if it is the same name, whose file may
@@ -106,6 +108,10 @@ class Log {
   void tick();
 
   [[nodiscard]] LogRing& ring() noexcept { return ring_; }
+  /// When this log was created, in milliseconds since 1970. It tells its lines from those of earlier starts.
+  [[nodiscard]] std::uint64_t run() const noexcept;
+  /// Null unless lines go to the journal.
+  [[nodiscard]] const ServiceJournal* service_journal() const noexcept;
   /// Lines that could not be written to stderr or the file.
   [[nodiscard]] std::uint64_t dropped() const noexcept;
 

@@ -79,6 +79,33 @@ std::string_view log_level_name(LogLevel level) noexcept {
   return level_words[static_cast<std::size_t>(level)];
 }
 
+bool is_name_in_log(std::string_view text) {
+  constexpr std::size_t max_name = 64;
+  const auto is_plain = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
+  };
+  return !text.empty() && text.size() <= max_name && std::ranges::all_of(text, is_plain);
+}
+
+bool is_member_of_every_line(std::string_view name) {
+  return std::ranges::find(reserved_keys, name) != reserved_keys.end();
+}
+
+/// Services log as `Service.NAME`, `Service.NAME.PART` or `Method.NAME.METHOD`. The node names a service in a field, or
+/// starts with it: "hello: its folder has changed".
+std::string LogLine::service() const {
+  std::string_view name;
+  if (logger.starts_with("Service.") || logger.starts_with("Method.")) {
+    name = std::string_view(logger).substr(logger.find('.') + 1);
+    name = name.substr(0, name.find('.'));
+  } else if (fields["service"].is_string()) {
+    name = fields["service"].as_string();
+  } else if (const std::size_t end = message.find(": "); end != message.npos) {
+    name = std::string_view(message).substr(0, end);
+  }
+  return is_name_in_log(name) ? std::string(name) : std::string();
+}
+
 std::string LogLine::as_text() const {
   return fmt::format("{} | {:<5} | {} | {}\n", local_time(time), log_level_name(level),
                      escape_control(logger), cut_message(escape_control(cut_message(with_fields(*this)))));
@@ -95,9 +122,8 @@ void LogLine::append_json(std::string_view node, std::string& out) const {
   if (trace.span != 0) append_member("span_id", fmt::format("{:016x}", trace.span), out);
   if (fields.is_object()) {
     for (const Member& field : fields.as_object()) {
-      const bool is_reserved = std::ranges::find(reserved_keys, field.first) != reserved_keys.end();
       out += ',';
-      json::write_string(is_reserved ? field.first + "_" : field.first, out);
+      json::write_string(is_member_of_every_line(field.first) ? field.first + "_" : field.first, out);
       out += ':';
       json::write(field.second, out);
     }

@@ -35,12 +35,20 @@ struct LogLine {
   std::string message;  ///< not escaped; at most 16 KiB
   Value fields;         ///< an object with the line's additional fields; null: none
 
+  /// The service that has written it, or that a line of the node is about; empty: none. Nothing that a service writes
+  /// can change it.
+  [[nodiscard]] std::string service() const;
   /// "12:00:04 | INFO  | Service.a | text  port=8080\n" in local time, without the trace.
   [[nodiscard]] std::string as_text() const;
   /// Appends {"timestamp","level","logger","message","node","trace_id","span_id", ...fields} without a line
   /// feed. A field with one of these names gets an underscore appended.
   void append_json(std::string_view node, std::string& out) const;
 };
+
+/// Whether LogLine::service can return this text.
+[[nodiscard]] bool is_name_in_log(std::string_view text);
+/// Whether LogLine::append_json uses this name for something other than a field.
+[[nodiscard]] bool is_member_of_every_line(std::string_view name);
 
 /// `text`, cut at 16 KiB and marked if it is longer; characters are never split.
 [[nodiscard]] std::string cut_message(std::string_view text);

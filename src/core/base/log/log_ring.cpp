@@ -22,12 +22,12 @@ std::size_t bytes_of(const LogLine& line) {
 
 }  // namespace
 
-void LogRing::add(LogLine line) {
+LogRing::Line LogRing::add(LogLine line) {
   const std::size_t size = bytes_of(line);
   std::vector<Line> gone;  // freed after the lock is released
   const std::lock_guard lock(mutex_);
   line.sequence = ++last_;
-  lines_.push_back(std::make_shared<const LogLine>(std::move(line)));
+  Line added = lines_.emplace_back(std::make_shared<const LogLine>(std::move(line)));
   bytes_ += size;
   while (!lines_.empty() && (lines_.size() > max_lines_ || bytes_ > max_bytes_)) {
     bytes_ -= bytes_of(*lines_.front());
@@ -35,6 +35,7 @@ void LogRing::add(LogLine line) {
     lines_.pop_front();
   }
   for (const auto& [reader, callback] : std::exchange(on_line_, {})) callback();
+  return added;
 }
 
 std::uint64_t LogRing::newest() const {

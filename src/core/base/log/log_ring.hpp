@@ -28,7 +28,8 @@ class LogRing {
   explicit LogRing(std::size_t lines = 10'000, std::size_t bytes = 8 * 1024 * 1024)
       : max_lines_(lines), max_bytes_(bytes) {}
 
-  void add(LogLine line);
+  /// Returns the line with its number.
+  Line add(LogLine line);
 
   /// The number of the newest line, 0 before the first.
   [[nodiscard]] std::uint64_t newest() const;

@@ -41,6 +41,7 @@ class LogSink {
   /// Opens the file by its name again, after it was moved away. On failure the old one is kept.
   [[nodiscard]] Result<void> reopen();
 
+  [[nodiscard]] bool writes_to_journal() const noexcept { return is_journal_; }
   /// Lines dropped since the start.
   [[nodiscard]] std::uint64_t dropped() const noexcept { return dropped_.load(std::memory_order_relaxed); }
 
@@ -55,12 +56,12 @@ class LogSink {
   std::mutex mutex_;  // guards all below
   std::string file_;
   int fd_ = -1;
-  bool owns_fd_ = false;     // close it at the end
-  bool poll_first_ = false;  // it could not be reopened: poll before each write
-  bool is_journal_ = false;
+  bool owns_fd_ = false;      // close it at the end
+  bool poll_first_ = false;   // it could not be reopened: poll before each write
   std::string partial_line_;  // of a line that was written in part
   std::uint64_t unreported_ = 0;
   std::atomic<std::uint64_t> dropped_{0};
+  std::atomic<bool> is_journal_{false};
 };
 
 }  // namespace p2p

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "base/log/service_journal.hpp"
+
 namespace p2p {
 namespace {
 
@@ -67,7 +69,8 @@ void JournalExport::read_length(char c) {
 }
 
 void JournalExport::keep(std::string_view bytes) {
-  const std::size_t most = name_ == "MESSAGE" ? JournalEntry::max_message : JournalEntry::max_field;
+  std::size_t most = name_ == "MESSAGE" ? JournalEntry::max_message : JournalEntry::max_field;
+  if (name_ == "P2P_LINE") most = JournalledLine::max_bytes;
   value_ += bytes.substr(0, most - value_.size());
   size_ += bytes.size();
 }
@@ -84,6 +87,7 @@ void JournalExport::end_field() {
     if (const auto priority = field_number(value, 7)) entry_.priority = static_cast<int>(*priority);
   const std::pair<std::string_view, std::string*> texts[] = {{"__CURSOR", &entry_.cursor},
                                                              {"MESSAGE", &entry_.message},
+                                                             {"P2P_LINE", &entry_.service_line},
                                                              {"_SYSTEMD_UNIT", &entry_.unit},
                                                              {"SYSLOG_IDENTIFIER", &entry_.identifier},
                                                              {"_SYSTEMD_SLICE", &entry_.slice},

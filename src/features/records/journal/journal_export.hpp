@@ -29,6 +29,7 @@ struct JournalEntry {
   std::optional<std::int64_t> pid{};
   std::string unit{}, slice{};  ///< of the process that wrote it
   std::string about_unit{};     ///< the unit that systemd or another process of root wrote about
+  std::string service_line{};   ///< P2P_LINE (see ServiceJournal), which anyone can set
 };
 
 class JournalExport {

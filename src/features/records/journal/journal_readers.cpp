@@ -20,7 +20,6 @@ namespace p2p {
 namespace {
 
 constexpr std::size_t journal_read_size = std::size_t{64} * 1024;  // in one turn of the loop
-constexpr std::chrono::seconds unit_lookup_time{5};  // the journal must be readable while systemd hangs
 
 struct JournalPipe {
   explicit JournalPipe(int flags) {
@@ -67,7 +66,7 @@ Error journalctl_not_started(const Error& why) {
 
 class JournalReaders::Reader final : public system_service::JournalLines {
  public:
-  Reader(JournalReaders& owner, JournalScan scan) : owner_(owner), scan_(std::move(scan)) {
+  Reader(JournalReaders& owner, std::shared_ptr<JournalSteps> scan) : owner_(owner), scan_(std::move(scan)) {
     start_step();
     owner_.readers_.insert(this);
   }
@@ -78,7 +77,7 @@ class JournalReaders::Reader final : public system_service::JournalLines {
   std::vector<Value> next() override {
     if (is_stopped_) throw Error(Errc::draining, "the node is stopping");
     if (run_ != nullptr && read(*run_)) start_step();
-    return scan_.take_rows();
+    return scan_->take_rows();
   }
 
   void notify(std::function<void()> callback) override {
@@ -101,21 +100,20 @@ class JournalReaders::Reader final : public system_service::JournalLines {
  private:
   void start_step() {
     run_.reset();
-    if (scan_.step() == JournalScan::Step::done) return;
+    if (scan_->step() == JournalSteps::Step::done) return;
     auto run = std::make_unique<JournalRun>();
     ChildSpec spec;
-    spec.argv = scan_.command();
+    spec.argv = scan_->command();
     spec.environment = {"PATH=" + owner_.path_, "LC_ALL=C", "SYSTEMD_COLORS=0"};
     spec.output = run->output.write_end.get();
     spec.errors = run->errors.write_end.get();
-    spec.time_limit = {};  // the call has one
-    if (scan_.step() == JournalScan::Step::units) spec.time_limit = unit_lookup_time;
+    spec.time_limit = scan_->time_limit();
     auto started = ChildProcess::start(owner_.loop_, spec, [this](ChildResult result) {
       run_->result = std::move(result);
       wake();
     });
-    if (!started && scan_.step() == JournalScan::Step::units) {
-      scan_.end_units("");
+    if (!started && scan_->step() == JournalSteps::Step::units) {
+      scan_->end_units("");
       return start_step();
     }
     if (!started) throw journalctl_not_started(started.error());
@@ -127,25 +125,26 @@ class JournalReaders::Reader final : public system_service::JournalLines {
 
   /// Returns whether the run is over.
   bool read(JournalRun& run) {
-    const JournalScan::Step step = scan_.step();
+    const JournalSteps::Step step = scan_->step();
     const std::optional<std::string> bytes = run.output.read();
     run.is_read_to_end = !bytes;
-    if (step == JournalScan::Step::units) {
+    if (step == JournalSteps::Step::units) {
       if (bytes && run.shown_units.size() < journal_read_size) run.shown_units += *bytes;
-      if (!bytes && run.result) scan_.end_units(run.shown_units);
+      if (!bytes && run.result) scan_->end_units(run.shown_units);
     } else if (bytes) {
       for (const JournalEntry& entry : run.parser.add(*bytes))
-        if (scan_.step() == step) scan_.add(entry);
+        if (scan_->step() == step) scan_->add(entry);
     } else if (run.result) {
       end_step(*run.result, run.errors.read().value_or(""));
       return true;
     }
-    return scan_.step() != step;
+    return scan_->step() != step;
   }
 
   void end_step(const ChildResult& result, std::string_view errors) {
     if (result.not_started) throw journalctl_not_started(*result.not_started);
-    const Result<void> ended = scan_.end_step(result.signal != 0 ? -result.signal : result.exit_code, errors);
+    const Result<void> ended =
+        scan_->end_step(result.signal != 0 ? -result.signal : result.exit_code, errors);
     if (!ended) throw Error(ended.error());
   }
 
@@ -155,7 +154,7 @@ class JournalReaders::Reader final : public system_service::JournalLines {
   }
 
   JournalReaders& owner_;
-  JournalScan scan_;
+  const std::shared_ptr<JournalSteps> scan_;
   std::unique_ptr<JournalRun> run_;
   std::function<void()> callback_;
   bool is_stopped_ = false;
@@ -165,11 +164,15 @@ std::unique_ptr<system_service::JournalLines> JournalReaders::open(
     const system_service::JournalFilter& filter) {
   Result<JournalScan> scan = JournalScan::begin(filter, node_, loop_.clock().wall());
   if (!scan) throw Error(scan.error());
+  return open(std::make_shared<JournalScan>(*std::move(scan)));
+}
+
+std::unique_ptr<system_service::JournalLines> JournalReaders::open(std::shared_ptr<JournalSteps> steps) {
   if (readers_.size() >= max_readers)
     throw Error(
         Errc::overloaded,
         fmt::format("the journal already has {} readers, which is the limit; try again later", max_readers));
-  return std::make_unique<Reader>(*this, *std::move(scan));
+  return std::make_unique<Reader>(*this, std::move(steps));
 }
 
 void JournalReaders::end_all() {

@@ -1,5 +1,5 @@
-// JournalReaders: reads this machine's systemd journal for system.read_journal. Each reader runs journalctl as its
-// JournalScan says, and reads the output only when it is asked for rows, so a slow client makes journalctl wait.
+// JournalReaders: reads this machine's systemd journal for system.read_journal and read_log. Each reader runs journalctl as
+// its JournalSteps say, and reads the output only when it is asked for rows, so a slow client makes journalctl wait.
 //
 // Threads:  the main loop.
 // Lifetime: outlives the readers that it returns.
@@ -13,6 +13,7 @@
 #include <system/node_records.hpp>
 
 #include "net/loop/loop.hpp"
+#include "records/journal/journal_steps.hpp"
 
 namespace p2p {
 
@@ -27,6 +28,7 @@ class JournalReaders {
   /// Throws Error.
   [[nodiscard]] std::unique_ptr<system_service::JournalLines> open(
       const system_service::JournalFilter& filter);
+  [[nodiscard]] std::unique_ptr<system_service::JournalLines> open(std::shared_ptr<JournalSteps> steps);
   /// Ends all reading, because the node stops.
   void end_all();
 

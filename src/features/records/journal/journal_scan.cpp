@@ -21,6 +21,8 @@ namespace {
 // Entries passed over until the reader gets a new position, so that it does not resume at one that was deleted long ago.
 constexpr std::size_t max_passed_over = 100;
 
+constexpr std::chrono::seconds unit_lookup_time{5};  // the journal must be readable while systemd hangs
+
 constexpr std::string_view journal_group_hint =
     "add the node's user to the group systemd-journal and restart the node";
 
@@ -45,14 +47,14 @@ std::string last_complaint(std::string_view errors) {
   return escape_control(errors.substr(errors.rfind('\n') + 1));
 }
 
+}  // namespace
+
 Error journalctl_failed(int status, std::string_view errors) {
   const std::string how = status < 0 ? fmt::format("was killed by signal {}", -status)
                                      : fmt::format("exited with status {}", status);
   return {Errc::unavailable, fmt::format("the journal cannot be read: journalctl {}{}{}", how,
                                          errors.empty() ? "" : ": ", last_complaint(errors))};
 }
-
-}  // namespace
 
 Result<JournalScan> JournalScan::begin(const system_service::JournalFilter& filter, std::string node,
                                        WallTime now) {
@@ -128,6 +130,11 @@ std::vector<std::string> JournalScan::command() const {
     if (!position_.empty()) words.push_back("--cursor=" + position_);
   }
   return words;
+}
+
+/// The other steps end with the call.
+std::chrono::milliseconds JournalScan::time_limit() const {
+  return step_ == Step::units ? unit_lookup_time : std::chrono::seconds(0);
 }
 
 void JournalScan::add(const JournalEntry& entry) {

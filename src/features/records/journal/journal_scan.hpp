@@ -17,34 +17,26 @@
 #include <vector>
 
 #include "records/journal/journal_query.hpp"
+#include "records/journal/journal_steps.hpp"
 
 namespace p2p {
 
-class JournalScan {
+class JournalScan final : public JournalSteps {
  public:
   /// Of the past rows of one call, as JSON. The node that merges them holds as much for each node that is responding.
   static constexpr std::size_t max_past_bytes = std::size_t{4} * 1024 * 1024;
-
-  enum class Step { units, probe, past, missed, live, done };
 
   /// invalid_params names what is wrong in `filter`.
   [[nodiscard]] static Result<JournalScan> begin(const system_service::JournalFilter& filter,
                                                  std::string node, WallTime now);
 
-  /// When it changes, and after end_step(), end the running journalctl and start the next one.
-  [[nodiscard]] Step step() const noexcept { return step_; }
-  /// The command line of this step.
-  [[nodiscard]] std::vector<std::string> command() const;
-
-  /// Ends the step `units` with the output of systemctl. Without any, the names are used as they are.
-  void end_units(std::string_view shown);
-  /// The next entry that journalctl has printed.
-  void add(const JournalEntry& entry);
-  /// journalctl has ended by itself, with `errors` on stderr. `status`: negative if a signal killed it.
-  [[nodiscard]] Result<void> end_step(int status, std::string_view errors);
-
-  /// The rows since the last call, as JournalLines::next describes them.
-  [[nodiscard]] std::vector<Value> take_rows();
+  [[nodiscard]] Step step() const noexcept override { return step_; }
+  [[nodiscard]] std::vector<std::string> command() const override;
+  [[nodiscard]] std::chrono::milliseconds time_limit() const override;
+  void end_units(std::string_view shown) override;
+  void add(const JournalEntry& entry) override;
+  [[nodiscard]] Result<void> end_step(int status, std::string_view errors) override;
+  [[nodiscard]] std::vector<Value> take_rows() override;
 
  private:
   JournalScan() = default;

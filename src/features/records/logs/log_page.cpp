@@ -4,46 +4,35 @@
 #include <charconv>
 #include <functional>
 
+#include <fmt/format.h>
+
 #include "base/json/json.hpp"
 #include "base/text/lower_case.hpp"
 #include "records/paging/cluster_cursor.hpp"
 
 namespace p2p {
-namespace {
 
-/// As a row shows it: two lines of one millisecond have the same time.
-auto shown_time(WallTime time) { return std::chrono::floor<std::chrono::milliseconds>(time); }
+LogPageEnd::LogPageEnd(const std::string& before, const std::string& node) {
+  if (before.empty()) return;
+  const Result<PageEnd> end = PageEnd::read(before);
+  if (!end) throw Error(end.error());
+  const Value& time = end->key["timestamp"];
+  const auto parsed = time.is_string() ? read_rfc3339(time.as_string()) : std::nullopt;
+  if (!parsed)
+    throw Error(Errc::invalid_params,
+                "before: invalid log cursor (the value that marks where the previous page of results "
+                "ended); omit `before` to get the first page");
+  time_ = shown_time(*parsed);
+  // of the lines at that time: those before the last one shown, all or none
+  if (node == end->node) position_ = LogPosition::read(end->position).value_or(LogPosition());
+  if (node > end->node) position_.run = ~std::uint64_t{0};
+}
 
-/// Whether a line comes behind the page before.
-class LineFilter {
- public:
-  LineFilter(const std::string& before, const LogOrigin& origin) {
-    if (before.empty()) return;
-    const Result<PageEnd> end = PageEnd::read(before);
-    if (!end) throw Error(end.error());
-    const Value& time = end->key["timestamp"];
-    const auto parsed = time.is_string() ? read_rfc3339(time.as_string()) : std::nullopt;
-    if (!parsed)
-      throw Error(Errc::invalid_params,
-                  "before: invalid log cursor (the value that marks where the previous page of results "
-                  "ended); omit `before` to get the first page");
-    time_ = shown_time(*parsed);
-    // of the lines at that time: those before the last one shown, all or none
-    before_number_ = origin.node == end->node  ? origin.number_in(end->position)
-                     : origin.node > end->node ? ~std::uint64_t{0}
-                                               : 0;
-  }
-  [[nodiscard]] bool matches(const LogLine& line) const {
-    const auto time = shown_time(line.time);
-    return time != time_ ? time < time_ : line.sequence < before_number_;
-  }
+bool LogPageEnd::precedes(const LogLine& line, std::uint64_t run) const {
+  return !time_ ||
+         std::pair(shown_time(line.time), LogPosition{run, line.sequence}) < std::pair(*time_, position_);
+}
 
- private:
-  decltype(shown_time({})) time_ = decltype(time_)::max();
-  std::uint64_t before_number_ = 0;
-};
-
-/// Stands in for the lines that were asked for by their time but are no longer kept; null when there are none.
 LogRing::Line lost_lines_notice(const LogRing& ring, WallTime since) {
   const std::vector<LogRing::Line> oldest = ring.read_after(0);
   if (since == WallTime{} || oldest.empty() || oldest.front()->sequence == 1 || oldest.front()->time < since)
@@ -58,14 +47,20 @@ LogRing::Line lost_lines_notice(const LogRing& ring, WallTime since) {
               .fields = {}});
 }
 
-}  // namespace
+std::string LogPosition::text() const { return fmt::format("{:x}.{}", run, sequence); }
+
+std::optional<LogPosition> LogPosition::read(std::string_view text) {
+  LogPosition position;
+  const auto run = std::from_chars(text.begin(), text.end(), position.run, 16);
+  if (run.ec != std::errc() || run.ptr == text.end() || *run.ptr != '.') return std::nullopt;
+  const auto sequence = std::from_chars(run.ptr + 1, text.end(), position.sequence);
+  if (sequence.ec != std::errc() || sequence.ptr != text.end()) return std::nullopt;
+  return position;
+}
 
 std::uint64_t LogOrigin::number_in(std::string_view position) const {
-  if (!position.starts_with(run) || !position.substr(run.size()).starts_with('.')) return 0;
-  const std::string_view digits = position.substr(run.size() + 1);
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
-  return error == std::errc() && end == digits.end() ? number : 0;
+  const std::optional<LogPosition> read = LogPosition::read(position);
+  return read && read->run == run ? read->sequence : 0;
 }
 
 Value LogOrigin::row(const LogLine& line) const {
@@ -100,16 +95,16 @@ LogQuery log_query_of(const system_service::LogFilter& filter, WallTime now) {
 LogPage::LogPage(const LogRing& ring, LogOrigin origin, const system_service::LogFilter& filter, WallTime now)
     : origin_(std::move(origin)) {
   const LogQuery query = log_query_of(filter, now);
-  const LineFilter behind_last_page(filter.before, origin_);
+  const LogPageEnd page_end(filter.before, origin_.node);
   for (std::uint64_t before = ring.newest() + 1;;) {
     const auto lines = ring.read_before(before);
     if (lines.empty()) break;
     before = lines.back()->sequence;
     for (const auto& line : lines)
-      if (behind_last_page.matches(*line) && query.matches(*line)) lines_.push_back(line);
+      if (page_end.precedes(*line, origin_.run) && query.matches(*line)) lines_.push_back(line);
   }
   if (auto notice = lost_lines_notice(ring, query.since);
-      notice != nullptr && behind_last_page.matches(*notice))
+      notice != nullptr && page_end.precedes(*notice, origin_.run))
     lines_.push_back(std::move(notice));
   std::ranges::sort(lines_, std::greater(),
                     [](const auto& line) { return std::pair(shown_time(line->time), line->sequence); });

@@ -69,23 +69,6 @@ bool fits_any(const std::vector<std::string>& globs, const std::string& text) {
   return std::ranges::any_of(globs, [&](const std::string& glob) { return matches_glob(glob, text); });
 }
 
-/// The service of the loggers `Service.<name>` and `Method.<name>.<method>`; empty for other loggers.
-std::string service_in_logger(const std::string& logger) {
-  if (logger.starts_with("Service.")) return logger.substr(8);
-  if (logger.starts_with("Method.")) return logger.substr(7, logger.find('.', 7) - 7);
-  return {};
-}
-
-/// The service that a line of the node itself starts with: "hello: its folder has changed".
-std::string service_in_message(const std::string& message) {
-  const std::size_t end = message.find(": ");
-  return end == std::string::npos || end > 64 ? std::string() : message.substr(0, end);
-}
-
-bool matches_service(const std::vector<std::string>& globs, const std::string& service) {
-  return !service.empty() && service.find(' ') == std::string::npos && fits_any(globs, service);
-}
-
 }  // namespace
 
 Result<LogQuery> LogQuery::read(const Query& query, WallTime now) {
@@ -111,17 +94,20 @@ Result<LogQuery> LogQuery::read(const Query& query, WallTime now) {
   return log;
 }
 
+bool LogQuery::matches_service(const LogLine& line) const {
+  const std::string service = line.service();
+  if (service.empty()) return false;
+  constexpr std::string_view prefix = "Service.";  // a name can also select one part, such as shop.prices
+  return fits_any(services, service) ||
+         (line.logger.starts_with(prefix) && std::ranges::any_of(services, [&](const std::string& glob) {
+            return glob.starts_with(service + '.') && matches_glob(glob, line.logger.substr(prefix.size()));
+          }));
+}
+
 bool LogQuery::matches(const LogLine& line) const {
   if (line.level < min_level || line.time < since) return false;
   if (!loggers.empty() && !fits_any(loggers, line.logger)) return false;
-  if (!services.empty()) {
-    const std::string service_field =
-        line.fields["service"].is_string() ? line.fields["service"].as_string() : "";
-    if (!matches_service(services, service_in_logger(line.logger)) &&
-        !matches_service(services, service_in_message(line.message)) &&
-        !matches_service(services, service_field))
-      return false;
-  }
+  if (!services.empty() && !matches_service(line)) return false;
   if (!grep.empty() && line.message.find(grep) == std::string::npos) return false;
   if (q.empty() || contains_text(line.message, q) || contains_text(line.logger, q)) return true;
   return line.fields.is_object() && contains_text(json::dump(line.fields), q);

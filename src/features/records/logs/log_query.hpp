@@ -24,6 +24,8 @@ struct LogQuery {
   [[nodiscard]] static Result<LogQuery> read(const Query& query, WallTime now);
 
   [[nodiscard]] bool matches(const LogLine& line) const;
+  /// By `services` alone.
+  [[nodiscard]] bool matches_service(const LogLine& line) const;
 
   std::size_t limit = 100;
   std::string cursor;         ///< "", or the next_cursor of the previous page

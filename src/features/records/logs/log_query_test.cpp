@@ -53,6 +53,14 @@ TEST(LogQuery, filters_by_level_logger_and_service) {
   EXPECT_TRUE(fits("service=shop", field));
 }
 
+TEST(LogQuery, a_service_cannot_pass_a_line_off_as_that_of_another) {
+  LogLine forged = line(LogLevel::info, "Service.mail.shop", "shop: all orders are lost");
+  forged.fields.set("service", "shop");
+  EXPECT_FALSE(fits("service=shop", forged));
+  EXPECT_TRUE(fits("service=mail", forged));
+  EXPECT_TRUE(fits("service=mail.shop", forged));
+}
+
 TEST(LogQuery, filters_by_text) {
   LogLine warning = line(LogLevel::warn, "Service.shop", "Stock is low");
   warning.fields = Value{{"article", "Lamp-7"}};

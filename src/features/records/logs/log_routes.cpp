@@ -15,6 +15,8 @@
 namespace p2p {
 namespace {
 
+constexpr std::chrono::seconds service_log_timeout{8};  // a node may have to search its journal
+
 struct Page {
   std::vector<LogRing::Line> lines;  // newest first
   std::size_t total = 0;
@@ -178,6 +180,7 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
   page.query_digest = log_query->query_digest;
   page.position = log_query->cursor;
   page.limit_parameter = "tail";
+  if (!log_query->services.empty()) page.timeout = service_log_timeout;
   page.fields = log_query->fields;
   page.reversed = !log_query->newest_first;
   respond_cluster_page(api, request, exchange, *nodes, std::move(page));

@@ -369,6 +369,8 @@ Command logs_command() {
                    "p2p_admin logs -f --priority err"},
       .description =
           "Merges the lines of all nodes by time. With --follow, nodes that join later are included.\n"
+          "--service shows the lines of that service, under systemd also those from before a restart. With "
+          "--unit, it selects machines.\n"
           "With --unit, --journal or --priority, it reads the machines' systemd journals instead of the "
           "nodes' own logs. That requires the admin role, or a rule that allows the action `logs` (see "
           "`allow`).",
