@@ -80,7 +80,8 @@ class Starting(RunnerCase):
     def test_a_worker_that_exits_at_once_has_not_started(self):
         failure = self.played().start(["sh", "-c", "seq 30; printf last; exit 3"]).expect("failed")
         self.assertEqual(failure["message"], "sh exited with status 3")
-        self.assertEqual(failure["output"].splitlines(), [*"123456", "... 15 lines left out ...", *map(str, range(22, 31)), "last"])
+        self.assertEqual(failure["output"].splitlines(),
+                         [*"123456", "... 15 lines left out ...", *map(str, range(22, 31)), "last"])
         self.assertIn("must keep running", self.played().start(["true"]).expect("failed")["message"])
 
     def test_a_daemon_is_ended_and_told_to_stay_in_the_foreground(self):
