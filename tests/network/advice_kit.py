@@ -140,7 +140,7 @@ class AdviceCase(NetworkCase):
         lines = [line for line in advice.fixes if words in line.partition("#")[0]]
         self.assertEqual(len(lines), 1, advice)
         self.assertIn(f"# {advice.code}\n", self.status())
-        return self.shell(re.sub(r"\b(FOLDER|NODES|N)\b", lambda found: str(placeholders[found[1]]), lines[0]))
+        return self.shell(re.sub(r"\b(FOLDER|FILE|NODES|NODE|N)\b", lambda found: str(placeholders[found[1]]), lines[0]))
 
     def assert_ended(self, subject):
         """No problem is left, also none with another code. The wait is shorter than the minute after which some expire."""

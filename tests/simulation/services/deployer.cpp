@@ -105,7 +105,7 @@ DeploymentRequest Deployer::request_for(const PackedVersion& packed) {
     return request;
   }
   request.copies = WantedCopies{workload.copies};
-  if (!may_use_coordinators_) request.select.roles = {"worker"};
+  if (!may_use_coordinators_ || workload.is_stateful) request.select.roles = {"worker"};
   if (replaces_unhealthy_) request.replace_unhealthy = 20s;
   if (workload.is_exclusive) request.failover = dice_.pick<std::chrono::seconds>({10s, 20s, 40s});
   return request;

@@ -62,6 +62,7 @@ void Host::install() {
   cluster_vars_ = &dynamic_cast<ClusterVars&>(vars.provided);
   deploy_ = std::make_unique<DeployInterfaces>(deploy.provided);
   changes_ = &deploy.changes;
+  copy_changes_ = &deploy.copy_changes;
   reader_ = &deploy.reader;
   reboot_ = std::make_unique<Reboot>(node.context.clock, reboot_hooks(), site_.saved_reboot);
   node.stop_services = std::bind_front(&Host::stop_services, this);

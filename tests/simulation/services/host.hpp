@@ -30,6 +30,7 @@ class Host final : private NotificationSink {
 
   [[nodiscard]] const DeployInterfaces& deploy() const { return *deploy_; }
   [[nodiscard]] DeploymentChanges& changes() const { return *changes_; }
+  [[nodiscard]] CopyChanges& copy_changes() const { return *copy_changes_; }
   [[nodiscard]] DeploymentReader& reader() const { return *reader_; }
   [[nodiscard]] ClusterVars& vars() const { return *cluster_vars_; }
   [[nodiscard]] Reboot& reboot() const { return *reboot_; }
@@ -85,6 +86,7 @@ class Host final : private NotificationSink {
 
   std::unique_ptr<DeployInterfaces> deploy_;
   DeploymentChanges* changes_ = nullptr;
+  CopyChanges* copy_changes_ = nullptr;
   DeploymentReader* reader_ = nullptr;
   ClusterVars* cluster_vars_ = nullptr;
   std::unique_ptr<Reboot> reboot_;

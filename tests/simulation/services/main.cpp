@@ -20,6 +20,8 @@
 // Rule 6 accepts any restart while a service is being changed or its machine has just returned. A rollback reloads a service that
 // is no program even if its version still runs, and a machine that returns starts the version in its folder even if that was
 // rolled back meanwhile.
+//
+// With --stateful as the first argument, it plays stateful_story.hpp instead.
 #include <algorithm>
 #include <functional>
 #include <list>
@@ -30,6 +32,7 @@
 #include "tests/simulation/services/faults.hpp"
 #include "tests/simulation/services/restart_jobs.hpp"
 #include "tests/simulation/services/rules.hpp"
+#include "tests/simulation/services/stateful_story.hpp"
 #include "tests/simulation/services/variable_setter.hpp"
 
 namespace p2p::sim {
@@ -39,7 +42,13 @@ constexpr std::chrono::seconds time_of_faults = 3min, time_to_recover = 3min, ti
 
 class Story {
  public:
-  Story(std::uint64_t seed, History& history) : seed_(seed), world_(seed, history) {
+  Story(std::uint64_t seed, History& history)
+      : seed_(seed),
+        world_(seed, history,
+               {{.name = "shop", .copies = 2, .reads_variables = true, .has_release = true},
+                {.name = "mail", .copies = 1},
+                {.name = "cron", .copies = 1, .is_exclusive = true, .has_release = true},
+                {.name = "agent", .stops_first = true, .has_release = true}}) {
     for (const Workload& workload : world_.workloads) deployers_.emplace_back(world_, workload);
   }
 
@@ -314,6 +323,8 @@ std::vector<std::string> situations(bool with_rare_ones) {
 
 int main(int count, char** arguments) {
   using namespace p2p::sim;
+  if (count > 1 && std::string_view(arguments[1]) == "--stateful")
+    return run_seeds(stateful_simulation(), {arguments + 1, static_cast<std::size_t>(count - 1)});
   const bool is_long = count == 2 && std::string_view(arguments[1]) == "--long";
   const Simulation simulation{
       .play = [](std::uint64_t seed, History& history) { Story(seed, history).play(); },

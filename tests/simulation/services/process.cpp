@@ -54,6 +54,11 @@ void Process::finish_start(const Value& config) {
   configure(config);
   world_.history.note(title() + " works");
   check_single_start(world_, *this);
+  if (world_.workload(launch.service).is_stateful) {
+    World::write_data(*launch.machine, launch.service);
+    world_.homes.insert(launch.machine->id);
+    world_.accepted_losses.erase(launch.machine->id);
+  }
   state_ = State::working;
   working_since_ = world_.now();
   if (is_ready() && world_.serving(launch.service).size() + 1 >= world_.workload(launch.service).wanted())

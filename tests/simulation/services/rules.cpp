@@ -50,11 +50,28 @@ void check_one_stop_at_a_time(World& world, const Process& process) {
       world.history.fail("a rollout or rollback has stopped two copies of " + service + " at once");
 }
 
+void check_stateful_start(World& world, const Process& process) {
+  const Machine& machine = *process.launch.machine;
+  const std::string& service = process.launch.service;
+  for (const Process* other : other_active_copies(world, process))
+    if (other->launch.machine == &machine)
+      world.history.fail(fmt::format("{} starts while {} uses its folder", process.title(), other->title()));
+  if (!world.homes.contains(machine.id)) {
+    if (world.homes.size() >= world.workload(service).wanted())
+      world.history.fail(process.title() + " starts, although its data is elsewhere");
+  } else if (std::filesystem::exists(World::data_file(machine, service))) {
+    world.history.count("a stateful copy started again with its data");
+  } else if (!world.accepted_losses.contains(machine.id)) {
+    world.history.fail(process.title() + " starts with an empty folder, although it had data");
+  }
+}
+
 }  // namespace
 
 void check_start(World& world, const Process& process) {
   world.moved_at = world.now();
   check_released(world, process);
+  if (world.workload(process.launch.service).is_stateful) check_stateful_start(world, process);
   if (!process.launch.fence) return;
   for (Process* other : world.processes)
     if (other != &process && other->launch.fence) other->watch();  // a fence acts without delay

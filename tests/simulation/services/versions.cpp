@@ -17,6 +17,7 @@ constexpr std::array<std::string_view, 6> behaviour_names{"good",           "sta
 
 std::string service_toml_of(const Workload& workload, const Runtime& runtime, const Version& version) {
   std::string text = workload.stops_first && !runtime.are_programs ? "reload = \"stop-first\"\n" : "";
+  if (workload.is_stateful) text += "stateful = true\n";
   text += fmt::format("exclusive = {}\n[timeouts]\nstart = \"90s\"\nstop = \"{}s\"\n", workload.is_exclusive,
                       runtime.stop_time.count() + 5);
   text += "[health]\ninterval = \"4s\"\n";

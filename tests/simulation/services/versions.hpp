@@ -15,6 +15,7 @@ struct Workload {
   bool reads_variables = false;
   bool stops_first = false;  ///< as a program, it has a fixed port
   bool has_release = false;  ///< as a program
+  bool is_stateful = false;
 
   [[nodiscard]] std::size_t wanted() const { return copies > 0 ? copies : 2; }
 };

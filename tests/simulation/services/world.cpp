@@ -1,6 +1,7 @@
 #include "tests/simulation/services/world.hpp"
 
 #include <algorithm>
+#include <fstream>
 
 #include "tests/simulation/services/host.hpp"
 
@@ -20,13 +21,10 @@ Runtime runtime_of(std::uint64_t seed) {
 
 }  // namespace
 
-World::World(std::uint64_t seed, History& its_history)
+World::World(std::uint64_t seed, History& its_history, std::vector<Workload> its_workloads)
     : history(its_history),
       runtime(runtime_of(seed)),
-      workloads{{.name = "shop", .copies = 2, .reads_variables = true, .has_release = true},
-                {.name = "mail", .copies = 1},
-                {.name = "cron", .copies = 1, .is_exclusive = true, .has_release = true},
-                {.name = "agent", .stops_first = true, .has_release = true}},
+      workloads(std::move(its_workloads)),
       cluster(seed, history, {.workers = 3}, [this](Node& node) {
         node.keep<Host>(*this, node).install();
         // Its start takes a moment, so that the nodes do not all tick at the same time.
@@ -81,6 +79,11 @@ std::vector<const Process*> World::serving(const std::string& service) {
     if (const Process* const process = running->ready_process(service)) found.push_back(process);
   }
   return found;
+}
+
+void World::write_data(const Machine& machine, const std::string& service) {
+  std::filesystem::create_directories(data_file(machine, service).parent_path());
+  std::ofstream(data_file(machine, service)).flush();
 }
 
 bool World::is_calm(const std::string& service) {

@@ -61,7 +61,7 @@ struct ReleaseCommand {
 
 class World {
  public:
-  World(std::uint64_t seed, History& its_history);
+  World(std::uint64_t seed, History& its_history, std::vector<Workload> its_workloads);
 
   /// Lets half a second pass, and starts the nodes that are due.
   void step();
@@ -77,6 +77,12 @@ class World {
   [[nodiscard]] std::vector<Machine*> workers() const;
   /// The ready copies of the service that accept calls, one for each machine.
   [[nodiscard]] std::vector<const Process*> serving(const std::string& service);
+
+  /// It exists if the service has data on the machine.
+  [[nodiscard]] static std::filesystem::path data_file(const Machine& machine, const std::string& service) {
+    return machine.disk.path() / "services.data" / service;
+  }
+  static void write_data(const Machine& machine, const std::string& service);
 
   /// Something has happened on the machine that the cluster needs a moment to notice.
   void disturb(const Machine& machine) { disturbed_at = site(machine).troubled_at = now(); }
@@ -103,6 +109,9 @@ class World {
   /// By service: when a start last gave it all of its copies, perhaps only between two steps.
   std::map<std::string, Instant> complete_at;
   std::string last_lease_holder;
+  /// The machines on which the stateful service has its data, or to which an administrator has moved it.
+  std::set<std::string> homes;
+  std::set<std::string> accepted_losses;  ///< those of them on which it may start with an empty folder
 
  private:
   const BootClock boot_clock_{history.clock};

@@ -1,0 +1,164 @@
+#include "deploy/plans/stateful_plan.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "deploy/deploy_kit_test.hpp"
+#include "deploy/placement/copy_watch.hpp"
+#include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/rollback_plan.hpp"
+#include "model/protocol_level.hpp"
+
+namespace p2p {
+namespace {
+
+using test_deploy::message_of;
+using testing::HasSubstr;
+
+/// The nodes a to c. Rollouts succeed at once, and each copy then has data.
+class StatefulPlans : public testing::Test {
+ protected:
+  StatefulPlans() {
+    for (const char* id : {"a", "b", "c"})
+      fleet_.push_back({.id = id,
+                        .row = {.id = id,
+                                .status = "alive",
+                                .metadata = {.protocol_level = stateful_level},
+                                .labels = {{"env", "prod"}}}});
+    for (FleetNode& each : fleet_) each.row.in_inventory = true;
+  }
+  void switch_off(std::size_t index) {
+    fleet_.at(index).is_off = true;
+    fleet_.at(index).row.status = "dead";
+  }
+  static Value on(const char* nodes) { return {{"select", Value{{"nodes", nodes}}}}; }
+  static Value prod(const Value& copies) {
+    return {{"copies", copies}, {"select", Value{{"labels", "env=prod"}}}};
+  }
+
+  /// The nodes that hold it afterwards, or the error.
+  std::string store(Result<Deployment> next) {
+    if (!next) return next.error().message();
+    next->rollout.status = RolloutStatus::done;
+    next->before.reset();
+    db_ = *std::move(next);
+    return holders();
+  }
+  std::string store(const Result<CopyChange>& change) {
+    return change ? store(Result<Deployment>(change->next)) : change.error().message();
+  }
+  std::string deploy(Value body) {
+    body.set("service", "db").set("package", std::string(64, ++version_)).set("stateful", true);
+    const Result<Deployment> next = plan_deployment(
+        db_ ? &*db_ : nullptr, from_request<DeploymentRequest>(body).value(), fleet_, author_);
+    std::string outcome = store(next);
+    if (!next) return outcome;
+    for (const std::string& id : db_->select.exact_ids())
+      if (!db_->had_data_on(id)) db_->data_nodes.push_back(id);
+    std::ranges::sort(db_->data_nodes);
+    return outcome;
+  }
+  [[nodiscard]] std::string holders() const {
+    std::string all;
+    if (!db_->package.empty())
+      for (const std::string& id : db_->select.exact_ids()) all += id;
+    return all;
+  }
+  /// Lets the writer place copies for an hour.
+  std::string placed() {
+    CopyWatch watch;
+    for (int minute = 0; minute < 60; ++minute)
+      if (auto next = watch.advance(
+              *db_, fleet_, [](const std::string&) { return true; },
+              Instant{} + std::chrono::minutes(minute)))
+        db_ = *std::move(next);
+    return holders();
+  }
+
+  FleetNodes fleet_;
+  std::optional<Deployment> db_;
+  const Author author_{"ann", "today"};
+  char version_ = '0';
+};
+
+TEST_F(StatefulPlans, a_copy_stays_on_a_machine_that_is_off_relabelled_or_forgotten) {
+  ASSERT_EQ(deploy(prod(1)), "a");
+  fleet_[0].row.labels.clear();
+  EXPECT_EQ(placed(), "a");
+  EXPECT_EQ(deploy(prod(1)), "a");
+  switch_off(0);
+  EXPECT_EQ(placed(), "a");
+  EXPECT_EQ(deploy(Value::object()), "a");
+  fleet_.erase(fleet_.begin());
+  EXPECT_EQ(placed(), "a");
+  EXPECT_THAT(deploy(prod(1)), HasSubstr("its data is on a, which is forgotten"));
+  EXPECT_THAT(absent_holders(*db_, fleet_), testing::ElementsAre("a"));
+  EXPECT_EQ(store(plan_accepted_loss(*db_, "a", fleet_)), "");
+  EXPECT_EQ(placed(), "b");
+}
+
+TEST_F(StatefulPlans, another_selection_is_refused_even_after_a_removal) {
+  ASSERT_EQ(deploy(on("a")), "a");
+  EXPECT_THAT(deploy(on("b")), HasSubstr("its data on a would stay behind while b would serve without it"));
+  EXPECT_THAT(deploy(on("b").set("copies", 1)), HasSubstr("would stay behind"));
+  store(plan_removal(*db_, fleet_, author_));
+  EXPECT_THAT(deploy(on("b")), HasSubstr("would stay behind"));
+  store(plan_accepted_loss(*db_, "a", fleet_));
+  EXPECT_EQ(deploy(on("b")), "b");
+}
+
+TEST_F(StatefulPlans, fewer_copies_keep_one_with_data_and_more_return_to_theirs) {
+  ASSERT_EQ(deploy(prod(3)), "abc");
+  db_->data_nodes = {"c"};
+  EXPECT_THAT(deploy(on("a").set("copies", 1)), HasSubstr("would stay behind"));
+  EXPECT_EQ(deploy(prod(1)), "c");
+  store(plan_removal(*db_, fleet_, author_));
+  EXPECT_EQ(deploy(prod(1)), "c");
+}
+
+TEST_F(StatefulPlans, a_selector_is_stored_as_ids) { EXPECT_EQ(deploy(on("*")), "abc"); }
+
+TEST_F(StatefulPlans, a_moved_copy_never_returns_by_a_rollback_or_a_deployment) {
+  ASSERT_EQ(deploy(on("a")), "a");
+  ASSERT_EQ(deploy(on("a")), "a");
+  EXPECT_EQ(store(plan_move(*db_, "", "b", fleet_)), "b");
+  EXPECT_THAT(db_->data_nodes, testing::ElementsAre("b"));
+  EXPECT_EQ(store(plan_move(*db_, "a", "b", fleet_)), "b");
+  EXPECT_EQ(store(plan_rollback(*db_, fleet_, author_, {})), "b");
+  db_->rollout.status = RolloutStatus::rolled_back;
+  EXPECT_EQ(fleet_[0].wanted(*db_).kind, Wanted::Kind::nothing);
+  EXPECT_THAT(deploy(on("*")), HasSubstr("moved away from a"));
+  EXPECT_EQ(deploy(prod(3)), "bc");
+  EXPECT_EQ(placed(), "bc");
+}
+
+TEST_F(StatefulPlans, a_move_needs_one_source_and_a_machine_that_can_take_the_copy) {
+  ASSERT_EQ(deploy(prod(2)), "ab");
+  EXPECT_THAT(message_of(plan_move(*db_, "", "c", fleet_)), HasSubstr("name the one to move"));
+  EXPECT_THAT(message_of(plan_move(*db_, "a", "b", fleet_)), HasSubstr("already holds a copy"));
+  EXPECT_THAT(message_of(plan_move(*db_, "a", "z", fleet_)), HasSubstr("no node z"));
+  fleet_[2].row.metadata.protocol_level = stateful_level - 1;
+  EXPECT_THAT(message_of(plan_move(*db_, "a", "c", fleet_)), HasSubstr("too old"));
+  fleet_[2].row.metadata.protocol_level = stateful_level;
+  switch_off(1);
+  EXPECT_EQ(store(plan_move(*db_, "", "c", fleet_)), "ac");
+}
+
+TEST_F(StatefulPlans, there_is_no_loss_to_accept_while_the_folder_has_files) {
+  ASSERT_EQ(deploy(on("a")), "a");
+  fleet_[0].reports["db"].has_data = true;
+  EXPECT_THAT(message_of(plan_accepted_loss(*db_, "a", fleet_)), HasSubstr("has files"));
+  EXPECT_THAT(message_of(plan_accepted_loss(*db_, "b", fleet_)), HasSubstr("no data is known on b"));
+}
+
+TEST_F(StatefulPlans, a_holder_with_an_earlier_release_is_refused_and_not_replaced) {
+  ASSERT_EQ(deploy(prod(1)), "a");
+  db_->stateful_packages.clear();
+  db_->data_nodes.clear();
+  fleet_[0].row.metadata.protocol_level = stateful_level - 1;
+  EXPECT_THAT(deploy(prod(1).set("settings", Array{Value("stateful")})),
+              HasSubstr("on a is too old for 'stateful'"));
+}
+
+}  // namespace
+}  // namespace p2p
