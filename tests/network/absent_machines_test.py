@@ -87,7 +87,9 @@ CASES = [
     Case("config set", "log.level=debug --node {} --yes", 7, 5),
     Case("config unset", "log.level --node {} --yes", 7, 5),
 ]
-EXCEPTIONS = {"upgrade": "it needs a package; it selects machines with the same code as `upgrade finish`",
+EXCEPTIONS = {"service accept-loss": "it uses only the record of a service's data, also for a forgotten machine",
+              "service move": "it needs a stateful deployment; stateful_plan_test.cpp has both cases",
+              "upgrade": "it needs a package; it selects machines with the same code as `upgrade finish`",
               "setup worker": "its hosts are not nodes yet, and --replace is for a machine that is off"}
 
 

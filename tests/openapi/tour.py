@@ -220,6 +220,10 @@ class Tour:
         for operation in ("reloadService", "restartService", "disableService", "enableService"):
             self.use(operation, "shop", query="node=web")
         self.use("disableService", "broken")
+        self.ctl.write("vault/service.toml", 'stateful = true\n[program]\nrun = ["sleep", "600"]')
+        self.ctl.run("deploy", "/vault", "--node", "web", "--healthy-for", "0s")
+        for operation in ("moveStatefulCopy", "acceptDataLoss"):
+            self.use(operation, "vault", node="ctl")
         self.use("rollBackDeployment", "shop")
         until(lambda: self.use("getDeployment", "shop")["rollout"]["status"] != "running", "the rollback ends", 60)
         self.use("unmuteMachines", all=True)

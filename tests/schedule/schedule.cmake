@@ -101,7 +101,7 @@ slow(70 apply.vars apply.labelled_vars)
 slow(120 network.advice_vars)
 slow(60 cli.shell_in)
 slow(35 simulation.stateful)
-slow(150 network.stateful)
+slow(150 network.advice_stateful)
 slow(45 api.jobs cli.shell mcp.cluster network.dial_out_trust network.labels)
 slow(30 api.cache_redis api.moving_service cli.cp cli.develop cli.run_as cli.run_output cli.var_types network.service_impact)
 

@@ -142,6 +142,7 @@ TEST_F(StatefulPlans, a_move_needs_one_source_and_a_machine_that_can_take_the_co
   fleet_[2].row.metadata.protocol_level = stateful_level;
   switch_off(1);
   EXPECT_EQ(store(plan_move(*db_, "", "c", fleet_)), "ac");
+  EXPECT_THAT(message_of(plan_move(*db_, "a", "b", fleet_)), HasSubstr("b is off"));
 }
 
 TEST_F(StatefulPlans, there_is_no_loss_to_accept_while_the_folder_has_files) {

@@ -115,7 +115,7 @@ class Stateful(AdviceCase):
         self.assert_answers("orphan", 2, self.web1)
         self.assertEqual(self.starts("orphan"), ["alone"] * 3)
 
-    def test_the_command_that_causes_a_stop_reports_a_kill(self):
+    def test_stateful_copy_killed_is_also_reported_by_the_command_that_causes_the_stop(self):
         killed = "did not stop within 1s and was killed"
         self.ctl.run("var", "set", "PACE=1", "--plain", "--for", "slow", "--yes")
         options = {"source": PROGRAM, "stop": 60, "top": 'vars = { PACE = "PACE" }\ntimeouts.stop = "1s"'}
