@@ -85,14 +85,14 @@ class Stateful(AdviceCase):
         self.web1.start("worker")
 
     def test_a_program_with_an_automatic_port_is_alone_in_every_kind_of_restart(self):
-        self.ctl.run("var", "set", "MODE=1", "--plain", "--for", "auto", "--yes")
+        self.ctl.run("var", "set", "MODE=1", "--plain", "--node", "web1", "--for", "auto", "--yes")
         options = {"source": PROGRAM, "top": 'vars = { MODE = "MODE" }'}
         self.install("auto", "--node", "web1", **options)
         self.ship("auto", 2, "--same-nodes", **options)
         self.ctl.run("deploy", "rollback", "auto")
         self.ship("auto", 3, "--canary", "--node", "web1", **options)
         self.ctl.run("service", "restart", "auto", "--node", "web1")
-        self.ctl.run("var", "set", "MODE=2", "--plain", "--for", "auto", "--yes", "--healthy-for", "0s")
+        self.ctl.run("var", "set", "MODE=2", "--plain", "--node", "web1", "--for", "auto", "--yes", "--healthy-for", "0s")
         self.assertEqual(self.starts("auto"), ["alone"] * 6)
         self.ship("auto", 0, "--same-nodes", code=7, **options)
         before = len(self.starts("auto"))
@@ -117,11 +117,11 @@ class Stateful(AdviceCase):
 
     def test_stateful_copy_killed_is_also_reported_by_the_command_that_causes_the_stop(self):
         killed = "did not stop within 1s and was killed"
-        self.ctl.run("var", "set", "PACE=1", "--plain", "--for", "slow", "--yes")
+        self.ctl.run("var", "set", "PACE=1", "--plain", "--node", "web1", "--for", "slow", "--yes")
         options = {"source": PROGRAM, "stop": 60, "top": 'vars = { PACE = "PACE" }\ntimeouts.stop = "1s"'}
         self.install("slow", "--node", "web1", **options)
         self.assertIn(killed, self.ship("slow", 2, "--same-nodes", **options))
-        ran = self.ctl.ran("var", "set", "PACE=2", "--plain", "--for", "slow", "--yes", "--healthy-for", "0s")
+        ran = self.ctl.ran("var", "set", "PACE=2", "--plain", "--node", "web1", "--for", "slow", "--yes", "--healthy-for", "0s")
         self.assertIn(killed, ran.stdout + ran.stderr)
         for verb in "restart", "disable":
             self.assertIn(killed, self.ctl.run("service", verb, "slow", "--node", "web1"))
@@ -176,6 +176,12 @@ class Stateful(AdviceCase):
         self.ship("fixed", 2, "--label", "db=yes")
         self.assert_answers("fixed", 2, self.web1)
         self.assertFalse((self.web2.home / "services/fixed").exists())
+
+    def test_lint_refuses_a_reload_that_would_overlap(self):
+        self.ctl.run("lint", self.folder("linted", settings="stateful = true\n"))
+        ran = self.ctl.ran("lint", self.folder("linted", settings='stateful = true\nreload = "overlap"\n'))
+        self.assertNotEqual(ran.returncode, 0)
+        self.assertIn("stateful: the node must start the service in a separate process", ran.stdout + ran.stderr)
 
     def test_the_python_client_moves_a_copy_and_accepts_the_loss(self):
         self.install("client", "--node", "web1")

@@ -77,6 +77,14 @@ class Downgrades(unittest.TestCase):
         files = {"runbooks.json": '{"runbooks": [{"definition": {"name": "dump", "job": {"in": "db"}}}]}'}
         self.assertRegex(self.machine("1.4.0", files).losses()[0], "--in.*dump")
 
+    def test_a_stateful_service_forbids_the_rollback_of_its_machine_and_is_named_on_others(self):
+        self.assertIn("remove stateful from", self.machine("1.4.0", {"service.toml": "stateful = true"}).obstacles()[0])
+        loss = "1.4.0 may move the copies of these stateful services away from their data: db"
+        for package, losses in ("7f3a", [loss]), ("", []):
+            table = {"deployments": [{"service": "db", "package": package, "stateful": ["7f3a"]}]}
+            found = self.machine("1.4.0", {"deployments.json": json.dumps(table)}).losses()
+            self.assertEqual(found, losses)
+
     def test_a_version_on_trial_is_named(self):
         files = {"deployments.json": '{"deployments": [{"service": "shop", "rollout": {"on_trial": true}}]}'}
         self.assertRegex(self.machine("1.4.0", files).losses()[0], "on trial.*shop")

@@ -17,6 +17,7 @@
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/plans/rollback_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/plans/update_gap.hpp"
 #include "deploy/releases/release_plan.hpp"
 #include "deploy/routes/deployment_page.hpp"
@@ -301,11 +302,8 @@ std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& nex
   std::vector<std::string> all;
   if (auto disabled = disabled_copies_warning(next, nodes)) all.push_back(*std::move(disabled));
   if (auto waiting = release_warning(next, nodes)) all.push_back(*std::move(waiting));
-  if (next.is_stateful() && next.copies && next.copies->replace_unhealthy.count() > 0)
-    all.push_back(next.service +
-                  " is stateful, so --replace-unhealthy has no effect; to restart an unhealthy copy "
-                  "in place, set restart.if_unhealthy_for in service.toml");
   if (auto data = removed_data_warning(current, next, nodes)) all.push_back(*std::move(data));
+  std::ranges::move(stateful_warnings(next), std::back_inserter(all));
   if (auto gap = gap_warning(current, next, claimed)) all.push_back(*std::move(gap));
   std::ranges::move(program_warnings(current, next, claimed), std::back_inserter(all));
   std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));

@@ -48,8 +48,11 @@ void StatefulStarts::tick() {
 // ---------------------------------------------------------------- one start
 
 void StatefulStarts::admit(const std::string& folder, Instant until, const LiveService::Admitted& done) {
-  if (!keeper_.has_installed(folder)) return done({});  // the cluster has no record of a manual copy
   table_.refresh();
+  // The cluster has no record of a manual copy. A deployed one may start before the keeper has learned of its installation.
+  const Deployment* const deployment = table_.snapshot().find(folder);
+  const bool had_data = deployment != nullptr && deployment->had_data_on(node_.facts.node_id);
+  if (!had_data && !keeper_.has_installed(folder)) return done({});
   ask_for_version();
   const Obstacle obstacle = obstacle_by_table(folder);
   if (obstacle == Obstacle::empty) return look_for_data(folder, done);

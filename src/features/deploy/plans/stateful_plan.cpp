@@ -224,6 +224,19 @@ Result<void> check_copies_have_data(const Deployment* current, const Deployment&
                         service, holder)));
 }
 
+std::vector<std::string> stateful_warnings(const Deployment& next) {
+  if (!next.is_stateful() || next.package.empty() || next.rollout.is_canary) return {};
+  if (!lists_id(next.stateful_packages, next.package))
+    return {
+        next.service +
+        ": this version lacks `stateful = true`, so its copies may move, or start with an empty data folder"};
+  if (next.copies && next.copies->replace_unhealthy.count() > 0)
+    return {next.service +
+            " is stateful, so --replace-unhealthy has no effect; to restart an unhealthy copy in place, set "
+            "restart.if_unhealthy_for in service.toml"};
+  return {};
+}
+
 Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::string& node,
                                       const FleetNodes& fleet) {
   const std::string& service = current.service;

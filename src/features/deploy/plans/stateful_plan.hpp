@@ -24,6 +24,8 @@ void pin_stateful_copies(Deployment& next, const FleetNodes& fleet);
 /// conflict if `next` would leave the data of a stateful service behind, and serve an empty or outdated folder instead.
 [[nodiscard]] Result<void> check_copies_have_data(const Deployment* current, const Deployment& next,
                                                   const FleetNodes& fleet);
+/// Names options that have no effect, and a version that ends the protection.
+[[nodiscard]] std::vector<std::string> stateful_warnings(const Deployment& next);
 
 struct CopyChange {
   Deployment next;

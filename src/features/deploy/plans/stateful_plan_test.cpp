@@ -150,6 +150,16 @@ TEST_F(StatefulPlans, there_is_no_loss_to_accept_while_the_folder_has_files) {
   fleet_[0].reports["db"].has_data = true;
   EXPECT_THAT(message_of(plan_accepted_loss(*db_, "a", fleet_)), HasSubstr("has files"));
   EXPECT_THAT(message_of(plan_accepted_loss(*db_, "b", fleet_)), HasSubstr("no data is known on b"));
+  db_->data_lost_on = {"a"};
+  EXPECT_TRUE(plan_accepted_loss(*db_, "a", fleet_).value().next.data_lost_on.empty());
+}
+
+TEST_F(StatefulPlans, a_version_without_the_setting_gets_a_warning) {
+  ASSERT_EQ(deploy(on("a")), "a");
+  EXPECT_THAT(stateful_warnings(*db_), testing::IsEmpty());
+  const DeploymentRequest plain{.service = "db", .package = std::string(64, 'f'), .keeps_selection = true};
+  EXPECT_THAT(stateful_warnings(plan_deployment(&*db_, plain, fleet_, author_).value()),
+              testing::ElementsAre(HasSubstr("lacks `stateful = true`")));
 }
 
 TEST_F(StatefulPlans, a_holder_with_an_earlier_release_is_refused_and_not_replaced) {
