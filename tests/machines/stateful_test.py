@@ -37,7 +37,7 @@ class StatefulRedis(MachinesTest):
 
     def assert_runs_only_at_home(self):
         self.assertEqual(self.redis("get stock"), "42")
-        self.assertFalse(self.spare.succeeds("p2p_admin services | grep cache"))
+        self.assertFalse(self.spare.succeeds("journalctl --no-pager | grep p2p-admin-service-cache"))
 
     def test_the_copy_stays_with_its_data(self):
         self.ctl, self.home, self.spare = self.cluster(workers=2)
