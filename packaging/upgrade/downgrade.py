@@ -191,6 +191,9 @@ class Downgrade:
 
     def _uses_of_1_5(self) -> dict[str, list[str]]:
         return {
+            "starts these services although their restore is unfinished (let the present release run until it has ended)":
+                [line.split()[0] for path in self.state.glob("nodes/*/restores") for line in path.read_text().splitlines()
+                 if line.endswith(" replacing")],
             "does not roll back the versions on trial of these services":
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if row.get("rollout", {}).get("on_trial")],

@@ -55,6 +55,7 @@ CASES = [
     *(Case(f"service {verb}", "hello --node {} --yes", 7, 5) for verb in ("reload", "restart", "enable", "disable")),
     Case("run", "--node {} --yes -- true", 7, 5),
     *(Case(name, "--node {}", 0, 0, IGNORED) for name in ("jobs", "jobs ls")),
+    *(Case(f"service {verb}", "hello values.env --node {}", 3, 5) for verb in ("backup", "restore")),
     Case("cp", "values.env {}:/tmp/", 3, 5),
     Case("cp", "values.env :/tmp/ --node {}", 7, 5),
     Case("shell", "{}", 3, 5),

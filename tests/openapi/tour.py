@@ -122,6 +122,7 @@ class Tour:
         self.ctl.write("site/service.toml", '[program]\nrun = ["sleep", "600"]\nport = "auto"\ncheck = ["true"]\nlinger = "0s"')
         self.ctl.run("deploy", "/site", "--node", "web", "--healthy-for", "0s")
         self.use("listEndpoints", query="service=site&format=nginx")
+        self.use("planDataTransfer", "site", query="operation=restore")
         package = self.use("getDeployment", "shop")["package"]
         self.use("getPackage", package)
         self.use("sharePackage", package, query="seconds=60")

@@ -22,6 +22,7 @@ from .parsers import Frame
 from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
 from .rollouts import DeployedNode, Deployment, Release
 from .runbooks import RunbookChange, SavedRunbook
+from .service_data import DataTransfer
 from .variables import VarChange, Variable
 
 if TYPE_CHECKING:
@@ -37,7 +38,8 @@ else:
 __version__ = "1.4.0"
 __all__ = [
     "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "Command", "ConfigError", "Configure", "Conflict",
-    "ConnectionLost", "CopiedEntry", "CopyResult", "DeployedNode", "Deployment", "Facts", "FinishUpgrade", "Forbidden", "Frame",
+    "ConnectionLost", "CopiedEntry", "CopyResult", "DataTransfer", "DeployedNode", "Deployment", "Facts", "FinishUpgrade",
+    "Forbidden", "Frame",
     "InvalidParams", "Job", "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound",
     "OutcomeUnknown", "P2PError", "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot",
     "Release", "Results", "Rollback", "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout", "TooLarge",

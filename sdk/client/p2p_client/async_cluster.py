@@ -12,7 +12,7 @@ import time
 from collections.abc import AsyncGenerator, Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
-from . import calls, copying, deploying, jobs, rollouts, runbooks, selection, variables
+from . import calls, copying, deploying, jobs, rollouts, runbooks, selection, service_data, variables
 from .proxy import Proxy
 from .session import Client, Session
 from .waiting import NEVER, READ, WRITE, Steps, Wait, Work, select_ready
@@ -159,6 +159,8 @@ class AsyncCluster(Client):
     remove_deployment = _method(deploying.remove_deployment)
     deployment = _method(rollouts.deployment)
     deployments = _method(rollouts.deployments)
+    backup_service = _method(service_data.backup_service)
+    restore_service = _method(service_data.restore_service)
     cp = _method(copying.cp)
     nodes = _method(selection.nodes)
     facts = _method(selection.facts)

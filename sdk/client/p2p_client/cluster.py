@@ -7,7 +7,7 @@ import functools
 from collections.abc import Callable, Generator
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from . import calls, channel, copying, deploying, jobs, rollouts, runbooks, selection, variables
+from . import calls, channel, copying, deploying, jobs, rollouts, runbooks, selection, service_data, variables
 from .proxy import Proxy
 from .session import Client, Session
 from .waiting import Steps, run_blocking
@@ -72,6 +72,8 @@ class Cluster(Client):
     remove_deployment = _method(deploying.remove_deployment)
     deployment = _method(rollouts.deployment)
     deployments = _method(rollouts.deployments)
+    backup_service = _method(service_data.backup_service)
+    restore_service = _method(service_data.restore_service)
     cp = _method(copying.cp)
     nodes = _method(selection.nodes)
     facts = _method(selection.facts)

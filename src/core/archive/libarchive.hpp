@@ -12,7 +12,7 @@
 // clang-format off
 #define P2P_LIBARCHIVE_FUNCTIONS(X) \
   X(entry_filetype) X(entry_free) X(entry_hardlink) X(entry_mode) X(entry_mtime) X(entry_new) \
-  X(entry_pathname) X(entry_perm) X(entry_set_filetype) X(entry_set_gid) X(entry_set_mtime) \
+  X(entry_pathname) X(entry_perm) X(entry_set_filetype) X(entry_set_gid) X(entry_set_hardlink) X(entry_set_mtime) \
   X(entry_set_pathname) X(entry_set_perm) X(entry_set_size) X(entry_set_symlink) X(entry_set_uid) \
   X(entry_set_uname) X(entry_size) X(entry_symlink) X(error_string) X(read_data) \
   X(read_data_block) X(read_free) X(read_header_position) X(read_new) X(read_next_header) X(read_open) \

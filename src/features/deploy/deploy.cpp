@@ -71,6 +71,8 @@ std::string failure_of_update(const ServiceSlot& slot) {
 ServiceKeeper::Loaded loaded_service(DeployContext& node, const std::string& name) {
   using State = ServiceKeeper::Loaded::State;
   const ServiceSlot* const slot = node.services.find_folder(name);
+  if (slot != nullptr && node.loader.is_held(name))
+    return {.state = State::busy, .waits = slot->disabled_reason, .is_held = true};
   if (slot != nullptr && slot->activity == ServiceSlot::Activity::waiting)
     return {.state = State::busy, .waits = slot->remote_dependency};
   if (slot != nullptr && slot->lease != ServiceSlot::Lease::none)

@@ -8,12 +8,20 @@
 
 namespace p2p::launcher {
 
-/// False if the folder does not exist. `lost+found` does not count, because a new disk that is mounted there has it.
+inline constexpr const char* lost_and_found_name = "lost+found";  ///< a new disk that is mounted there has it
+inline constexpr const char* restore_folder_name = ".p2p-restore";  ///< where `service restore` works
+
+/// For a name at the top of a data folder.
+[[nodiscard]] inline bool is_data(std::string_view name) {
+  return name != lost_and_found_name && name != restore_folder_name;
+}
+
+/// False if the folder does not exist.
 [[nodiscard]] inline Outcome<bool> has_files(const std::string& folder) {
   std::error_code error;
   for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
        entry.increment(error))
-    if (entry->path().filename() != "lost+found") return true;
+    if (is_data(entry->path().filename().native())) return true;
   if (!error || error == std::errc::no_such_file_or_directory) return false;
   return std::unexpected(folder + ": " + error.message());
 }

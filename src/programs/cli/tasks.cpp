@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "data_archive/archive_tasks.hpp"
 #include "exec/exec_task.hpp"
 #include "files/files_task.hpp"
 #include "gateway/forward_task.hpp"
@@ -11,13 +12,16 @@
 namespace p2p {
 
 std::span<const TaskKind> task_kinds() {
-  static constexpr std::array<TaskKind, 7> kinds{{{"command", &serve_command, true},
-                                                  {"masked", &serve_command, true},
-                                                  {"exec", &serve_exec, true},
-                                                  {"files", &serve_files},
-                                                  {"shell", &serve_shell, true},
-                                                  {"recording", &serve_recording},
-                                                  {"forward", &serve_forward}}};
+  static constexpr std::array<TaskKind, 10> kinds{{{"command", &serve_command, true},
+                                                   {"masked", &serve_command, true},
+                                                   {"exec", &serve_exec, true},
+                                                   {"files", &serve_files},
+                                                   {"backup", &serve_backup},
+                                                   {"restore", &serve_restore},
+                                                   {"restore_recovery", &serve_restore_recovery},
+                                                   {"shell", &serve_shell, true},
+                                                   {"recording", &serve_recording},
+                                                   {"forward", &serve_forward}}};
   return kinds;
 }
 

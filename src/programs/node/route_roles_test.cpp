@@ -194,6 +194,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/admin/broadcast", "---yy-", "unit call audit"},
     {"GET", "/admin/broadcast/{id}", "---yy-", "unit call audit"},
     {"DELETE", "/admin/broadcast/{id}", "---yy-", "unit call audit"},
+    {"GET", "/data-plans/{service}", "----y-"},
     {"GET", "/channels", "----y-", "run shell cp forward"},
     {"GET", "/channels/{node}/{kind}", "----y-", "run shell cp forward"},
     {"POST", "/peer/channels", "-----y"},

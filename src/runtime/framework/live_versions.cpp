@@ -21,24 +21,30 @@ LiveVersions::LiveVersions(const SlotTable& slots, ProgramListings& listings,
 std::unique_ptr<LiveService> LiveVersions::create(ServiceOffer offer) {
   auto live = std::make_unique<LiveService>(dependencies_, std::move(offer.instance), next_number_++,
                                             std::move(offer.settings), quiesce_, times_);
-  if (live->settings().stateful)
-    live->on_killed = [this, service = live->name(), limit = live->settings().stop] {
-      kills_[service] = {
-          executor_.clock().now(),
-          "it did not stop within " + duration_text(limit) +
-              " and was killed, so its last writes may be lost; raise timeouts.stop in service.toml"};
-    };
+  live->on_killed = [this, service = live->name(), limit = live->settings().stop,
+                     is_stateful = live->settings().stateful] {
+    kills_[service] = {
+        executor_.clock().now(),
+        "it did not stop within " + duration_text(limit) +
+            " and was killed, so its last writes may be lost; raise timeouts.stop in service.toml",
+        is_stateful};
+  };
   return live;
 }
 
 std::map<std::string, std::string> LiveVersions::kills_since(Instant since) const {
   std::map<std::string, std::string> warnings;
   for (const auto& [service, kill] : kills_)
-    if (kill.at >= since) warnings.emplace(service, kill.warning);
+    if (kill.is_stateful && kill.at >= since) warnings.emplace(service, kill.warning);
   return warnings;
 }
 
 std::string LiveVersions::kill_since(const std::string& service, Instant since) const {
+  const auto found = kills_.find(service);
+  return found != kills_.end() && found->second.is_stateful ? any_kill_since(service, since) : "";
+}
+
+std::string LiveVersions::any_kill_since(const std::string& service, Instant since) const {
   const auto found = kills_.find(service);
   return found != kills_.end() && found->second.at >= since ? found->second.warning : "";
 }

@@ -56,11 +56,14 @@ class LiveVersions {
   [[nodiscard]] std::map<std::string, std::string> kills_since(Instant since) const;
   /// The warning about this service; empty if there is none.
   [[nodiscard]] std::string kill_since(const std::string& service, Instant since) const;
+  /// The same, even if the service is not stateful.
+  [[nodiscard]] std::string any_kill_since(const std::string& service, Instant since) const;
 
  private:
   struct Kill {
     Instant at;
     std::string warning;
+    bool is_stateful = false;
   };
 
   void release(const LiveService* retired, LiveService::End end);

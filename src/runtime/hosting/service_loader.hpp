@@ -35,6 +35,8 @@ class ServiceLoader {
   [[nodiscard]] virtual Result<void> disable(const std::string& folder) = 0;
   [[nodiscard]] virtual Result<void> enable(const std::string& folder) = 0;
   [[nodiscard]] virtual bool is_disabled(std::string_view folder) const = 0;
+  /// Whether a backup or a restore keeps the service stopped for now.
+  [[nodiscard]] virtual bool is_held(std::string_view folder) const = 0;
 
   /// Whether the folder is being examined or built, or is about to be.
   [[nodiscard]] virtual bool is_busy(std::string_view folder) const = 0;

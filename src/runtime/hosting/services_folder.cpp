@@ -198,6 +198,27 @@ Result<void> ServicesFolder::enable(const std::string& name) {
   return {};
 }
 
+void ServicesFolder::hold(const std::string& name, const std::string& why) {
+  held_[name] = why;
+  const auto found = folders_.find(name);
+  // A program that is being adopted is stopped when its folder is examined.
+  if (found != folders_.end() && found->second->is_registered && !found->second->adopting &&
+      !disabled_.contains(name))
+    stop_service(*found->second, why);
+}
+
+void ServicesFolder::release(const std::string& name) {
+  if (held_.erase(name) == 0) return;
+  registry_.name_claims().allow_copy(name);
+  request_load(name);
+}
+
+bool ServicesFolder::has_stopped(const std::string& name) const {
+  const ServiceSlot* const slot = registry_.find_folder(name);
+  return !is_busy(name) && !has_stopping_unit(name) &&
+         (slot == nullptr || (slot->is_idle() && !slot->is_occupied()));
+}
+
 void ServicesFolder::stop_service(Folder& at, const std::string& why, ServiceSlot::Lease lease) {
   cancel_work(at);
   at.main_files.clear();  // nothing runs that could miss them

@@ -87,6 +87,13 @@ class ServicesFolder final : public ServiceLoader {
   /// Scans the whole folder now.
   void rescan();
 
+  /// Stops the service, and lets nothing start it until `release` or the node's end. The folder need not exist yet.
+  void hold(const std::string& folder, const std::string& why);
+  void release(const std::string& folder);
+  /// Whether no process of a held service remains.
+  [[nodiscard]] bool has_stopped(const std::string& folder) const;
+  [[nodiscard]] bool is_held(std::string_view folder) const override { return held_.contains(folder); }
+
   void force_load(const std::string& folder) override;
   [[nodiscard]] bool reload(const std::string& folder) override;
   [[nodiscard]] bool load_installed(const std::string& folder) override;
@@ -245,7 +252,8 @@ class ServicesFolder final : public ServiceLoader {
   std::shared_ptr<SurvivingPrograms> survivors_;
   std::map<std::string, std::unique_ptr<Folder>, std::less<>> folders_;
   std::set<std::string, std::less<>> disabled_;
-  std::set<std::string> logged_;  ///< warnings that were logged already
+  std::map<std::string, std::string, std::less<>> held_;  ///< with the reason
+  std::set<std::string> logged_;                          ///< warnings that were logged already
   Executor::TimerId scan_timer_ = 0, disk_timer_ = 0;
   Instant scan_wanted_since_{};  ///< since when new events have delayed a scan
   Instant removed_unused_at_{};  ///< when unused builds were removed last

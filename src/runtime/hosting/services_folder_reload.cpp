@@ -222,6 +222,7 @@ void ServicesFolder::examine_folder(Folder& at, FolderListing listing) {
   const bool force = std::exchange(at.request, Request::none) == Request::load;
   at.was_forced = force;
   if (disabled_.contains(at.name)) return stop_service(at, disabled_by_operator);
+  if (const auto held = held_.find(at.name); held != held_.end()) return stop_service(at, held->second);
   if (listing.problem) return on_failure(at, *listing.problem);
   at.job = at.examination = ++last_job_;
   if (!listing.has("main.cpp"))  // no compiler is needed without it

@@ -28,6 +28,7 @@ class ScriptedLoader final : public ServiceLoader {
   [[nodiscard]] Result<void> disable(const std::string& name) override { return refuse(name); }
   [[nodiscard]] Result<void> enable(const std::string& name) override { return refuse(name); }
   [[nodiscard]] bool is_disabled(std::string_view /*name*/) const override { return false; }
+  [[nodiscard]] bool is_held(std::string_view /*name*/) const override { return false; }
   [[nodiscard]] bool is_busy(std::string_view name) const override;
   [[nodiscard]] bool has_stopping_unit(const std::string& /*name*/) const override { return false; }
   [[nodiscard]] bool first_scan_done() const override { return has_scanned_; }

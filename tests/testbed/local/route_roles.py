@@ -74,6 +74,7 @@ ROUTES = [
     ("PUT", "/packages/" + 64 * "0", "admin"),
     ("POST", "/packages/" + 64 * "0" + "/share", "admin"),
     ("GET", "/peer/packages/" + 64 * "0" + "/0", "node"),
+    ("GET", "/data-plans/nobody", "admin"),
     ("GET", "/channels", "admin"),
     ("GET", "/channels/nobody/shell", "admin"),
     ("POST", "/jobs", "admin"),

@@ -74,7 +74,7 @@ void ServiceKeeper::follow_epoch(const Order& order, Service& service) const {
 
 void ServiceKeeper::keep_one(const Order& order, Service& service) {
   const Instant now = loop_.clock().now();
-  if (now < service.next_try) return;
+  if (now < service.next_try || hooks_.loaded(order.service).is_held) return;
   const Wanted& wanted = order.wanted;
   if (wanted.kind == Kind::package && service.installed != wanted.package)
     return install(order, service, wanted.package);
@@ -300,7 +300,8 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
     report.error = "its node is stopping";
     report.output.clear();
   }
-  if (report.state == ServiceState::starting && report.error.empty()) report.error = loaded.waits;
+  if ((report.state == ServiceState::starting || loaded.is_held) && report.error.empty())
+    report.error = loaded.waits;
   if (report.state == ServiceState::running && service.healthy_since != Instant{})
     report.healthy_for = std::chrono::duration_cast<std::chrono::milliseconds>(now - service.healthy_since);
   report.name = loaded.name;

@@ -51,6 +51,7 @@ class ServiceKeeper final : public StoreProblems {
     std::string waits{};           ///< why it cannot start yet, if that may take long
     bool is_leaving = false;       ///< it finishes its calls, because another node is to run it
     bool waits_for_calls = false;  ///< as in ServiceReport
+    bool is_held = false;          ///< as in ServiceLoader; its files stay as they are meanwhile
     CopyFacts facts{};
     std::string detail{};  ///< about what keeps it from being ready
     std::string name{};    ///< as in ServiceReport

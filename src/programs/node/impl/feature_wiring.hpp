@@ -4,6 +4,7 @@
 
 #include "access/access_context.hpp"
 #include "control/control_context.hpp"
+#include "data_archive/data_archive_context.hpp"
 #include "deploy/deploy_context.hpp"
 #include "endpoints/endpoints_context.hpp"
 #include "framework/service_registry.hpp"
@@ -36,6 +37,7 @@ struct FeatureWiring {
 
   AccessContext for_access{node, vars, placements, maintenance, jobs};
   ControlContext for_control{node, inventory, maintenance, drain};
+  DataArchiveContext for_data_archive{node, placements, maintenance};
   DeployContext for_deploy{cluster,       node.config,          node.view,    node.services,
                            node.health,   node.services_folder, node.actions, vars,
                            notifications, release_tasks};

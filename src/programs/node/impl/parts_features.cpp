@@ -2,6 +2,7 @@
 
 #include "base/threads/work_thread.hpp"
 #include "control/control.hpp"
+#include "data_archive/data_archive_feature.hpp"
 #include "deploy/deploy.hpp"
 #include "deploy/routes/deployment_reader.hpp"
 #include "endpoints/endpoints_feature.hpp"
@@ -95,6 +96,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return install_exec(*context, loop); },
       [&] { return install_control(wiring->for_control, node_methods); },
       provide_deploy,
+      [&] { return install_data_archive(wiring->for_data_archive, loop); },
       [&] { return install_leases(wiring->for_leases); },
       [&] { return install_endpoints(wiring->for_endpoints, announce, update_endpoints); },
       [&] {

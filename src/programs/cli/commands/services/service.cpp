@@ -3,6 +3,7 @@
 
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/services/service_data.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/node_selection.hpp"
 #include "cli/connection/service_warnings.hpp"
@@ -80,16 +81,17 @@ Command service_command() {
       action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello");
   disable.options = {refuse_outage_option, dry_run_option};
   disable.description = "A disabled copy of a deployed service is not replaced on another node.";
-  return {.name = "service",
-          .purpose = "manage loaded services (reload, restart, enable, disable)",
-          .examples = {"p2p_admin service reload hello"},
-          .subcommands = {
-              action("reload", "reload a running or failed service from its files, without downtime",
-                     "p2p_admin service reload hello"),
-              action("restart", "restart a service with its loaded code, or from its files if it failed",
-                     "p2p_admin service restart hello"),
-              action("enable", "start a service that was disabled", "p2p_admin service enable hello"),
-              disable, accept_loss_command(), move_copy_command()}};
+  return {
+      .name = "service",
+      .purpose = "manage loaded services (reload, restart, enable, disable) and their data",
+      .examples = {"p2p_admin service reload hello"},
+      .subcommands = {
+          action("reload", "reload a running or failed service from its files, without downtime",
+                 "p2p_admin service reload hello"),
+          action("restart", "restart a service with its loaded code, or from its files if it failed",
+                 "p2p_admin service restart hello"),
+          action("enable", "start a service that was disabled", "p2p_admin service enable hello"), disable,
+          service_backup_command(), service_restore_command(), accept_loss_command(), move_copy_command()}};
 }
 
 }  // namespace p2p

@@ -1,0 +1,232 @@
+#include "data_archive/archive_tasks.hpp"
+
+#include <filesystem>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include "archive/folder_tar.hpp"
+#include "base/files/file_io.hpp"
+#include "data_archive/restore_folder.hpp"
+#include "launcher/data_folder.hpp"
+
+namespace p2p {
+namespace {
+
+/// A client that stops reading must not keep the copy stopped for long.
+constexpr std::chrono::minutes longest_stall_while_stopped{1}, longest_stall{10};
+constexpr std::chrono::seconds longest_drain{10};
+/// The client gets the number of the others.
+constexpr std::size_t max_archive_warnings = 1000;
+
+std::string data_path_of(const TaskContext& task) {
+  constexpr std::string_view prefix = "DATA_DIR=";
+  for (const std::string& variable : task.user.environment)
+    if (variable.starts_with(prefix)) return variable.substr(prefix.size());
+  return {};
+}
+
+/// Only an estimate, for the client's progress.
+std::uint64_t estimate_data_size(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::uint64_t total = 0;
+  std::error_code error, ignored;
+  for (fs::recursive_directory_iterator entry(path, fs::directory_options::skip_permission_denied, error),
+       end;
+       !error && entry != end; entry.increment(error)) {
+    if (entry.depth() == 0 && !launcher::is_data(entry->path().filename().native()))
+      entry.disable_recursion_pending();
+    if (!fs::is_regular_file(entry->symlink_status(ignored))) continue;
+    if (const std::uintmax_t size = entry->file_size(ignored); !ignored) total += size;
+  }
+  return total;
+}
+
+/// What backups and restores have in common: their two connections, their warnings and their end.
+class ArchiveSession {
+ public:
+  explicit ArchiveSession(TaskContext& task)
+      : client(task.channel), node_(task.descriptors.empty() ? UniqueFd() : std::move(task.descriptors[0])) {
+    client.set_timeout(longest_stall);
+  }
+
+  Channel& client;
+
+  [[nodiscard]] TarOptions tar_options() {
+    return {.left_out = {{launcher::restore_folder_name, "it is for the data that a restore sets aside"},
+                         {launcher::lost_and_found_name, "it belongs to the file system"}},
+            .warn = [this](const std::string& text) { warn(text); }};
+  }
+
+  /// They are sent at the end, because a client that is sending may not be reading.
+  void warn(const std::string& text) {
+    if (++warning_count_ <= max_archive_warnings) warnings_.push_back(text);
+  }
+
+  Result<Value> ask_node(const Value& request) {
+    const Result<void> sent = node_.send(request);
+    return sent ? node_.receive_message() : fail(sent.error());
+  }
+
+  Result<void> stop_copy() {
+    client.set_timeout(longest_stall_while_stopped);
+    if (auto told = client.send(Value{{"op", "stopping"}}); !told) return told;
+    const Result<Value> stopped = ask_node(Value{{"op", "stop"}});
+    if (!stopped) return fail(stopped.error());
+    if (const Value& warning = (*stopped)["warning"]; warning.is_string()) warn(warning.as_string());
+    return {};
+  }
+
+  /// Lets the node start the copy, and returns the copy's state. The client cannot delay this.
+  Result<Value> finish(const Result<TarTotals>& totals) {
+    if (!totals) return ask_node(Value{{"op", "finish"}, {"error", totals.error().message()}});
+    client.queue(Value{{"op", "starting"}});
+    (void)client.flush_some();
+    return ask_node(Value{{"op", "finish"}, {"entries", totals->entries}, {"bytes", totals->bytes}});
+  }
+
+  /// Returns the task's exit status. `success` and `failure` say what has become of the data.
+  int report(const Result<TarTotals>& totals, const Result<Value>& copy, std::string_view success,
+             std::string_view failure, const std::string& former = {}) {
+    if (totals && copy)
+      return send_last(Value{{"op", "done"},
+                             {"entries", totals->entries},
+                             {"bytes", totals->bytes},
+                             {"state", (*copy)["state"]},
+                             {"former", former.empty() ? Value() : Value(former)}});
+    const Error& cause = totals ? copy.error() : totals.error();
+    std::string text = totals ? std::string(success) : fmt::format("{}: {}", failure, cause.message());
+    if (!former.empty()) text += " (the former data is in " + former + ')';
+    if (!copy)
+      text += (totals ? ", but the copy" : "; the copy") + (" is not running: " + copy.error().message());
+    return send_last(fail(cause.code(), text, cause.detail()));
+  }
+
+  int send_last(const Result<Value>& result) {
+    for (const std::string& text : warnings_) client.queue(Value{{"op", "warning"}, {"text", text}});
+    if (const std::size_t more = warning_count_ - warnings_.size(); more > 0)
+      client.queue(
+          Value{{"op", "warning"}, {"text", fmt::format("{} further warnings are not shown", more)}});
+    const Result<void> sent = result ? client.send(*result) : client.send_error(result.error());
+    return result && sent ? 0 : 1;
+  }
+
+  /// Closing a connection with unread input could make the client lose the error.
+  void drain_client(const Clock& clock) {
+    client.set_timeout(longest_drain);
+    for (const Instant end = clock.now() + longest_drain; clock.now() < end;)
+      if (!client.receive()) return;
+  }
+
+ private:
+  Channel node_;
+  std::vector<std::string> warnings_;
+  std::size_t warning_count_ = 0;
+};
+
+Result<TarTotals> send_data_folder(ArchiveSession& session, const std::string& path, bool is_live) {
+  const UniqueFd folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!folder) return system_failure(path, "open");
+  // After the loss of a disk, an empty archive would take the place of the last good one.
+  const auto no_data = [&] { return fail(Errc::not_found, path + " is empty; check --node"); };
+  if (launcher::has_files(path) == false) return no_data();
+  Result<void> ready = session.client.send(Value{{"op", "begin"}, {"size", estimate_data_size(path)}});
+  if (ready && !is_live) ready = session.stop_copy();
+  if (!ready) return fail(ready.error());
+  const auto send = [&](std::string_view bytes) -> Result<void> {
+    Result<void> sent = session.client.send(Channel::Type::data, bytes);
+    if (sent || sent.error().code() != Errc::timeout) return sent;
+    return fail(Errc::timeout, "the client has stopped reading");
+  };
+  Result<TarTotals> totals = write_folder_tar(folder.get(), send, session.tar_options());
+  if (!totals) return totals;
+  if (totals->entries == 0) return no_data();
+  if (auto ended = session.client.send(Channel::Type::end); !ended) return fail(ended.error());
+  return totals;
+}
+
+Result<TarTotals> receive_data_folder(ArchiveSession& session, RestoreFolder& folder) {
+  if (auto noted = session.ask_node(Value{{"op", "receive"}}); !noted) return fail(noted.error());
+  const Result<UniqueFd> incoming = folder.begin();
+  if (!incoming) return fail(incoming.error());
+  if (auto told = session.client.send(Value{{"op", "begin"}}); !told) return fail(told.error());
+  const auto receive = [&]() -> Result<std::string_view> {
+    for (;;) {
+      const Result<ChannelFrame> frame = session.client.receive();
+      if (!frame) return fail(frame.error());
+      if (frame->type == Channel::Type::end) return std::string_view();
+      if (frame->type != Channel::Type::data) return fail(Errc::invalid_request, "expected data or its end");
+      if (!frame->body.empty()) return frame->body;
+    }
+  };
+  Result<TarTotals> totals = read_folder_tar(receive, incoming->get(), session.tar_options());
+  if (!totals) return totals;
+  if (totals->entries == 0) return fail(Errc::invalid_params, "the archive has no files; use another backup");
+  if (auto synced = folder.sync_incoming(); !synced) return fail(synced.error());
+  return totals;
+}
+
+}  // namespace
+
+int serve_backup(TaskContext& task) {
+  ArchiveSession session(task);
+  const Result<TarTotals> totals =
+      send_data_folder(session, data_path_of(task), task.params["live"] == Value(true));
+  return session.report(totals, session.finish(totals), "the archive is complete", "the backup has failed");
+}
+
+int serve_restore(TaskContext& task) {
+  constexpr std::string_view success = "the data is restored", failure = "nothing was replaced";
+  ArchiveSession session(task);
+  Result<RestoreFolder> folder = RestoreFolder::open(data_path_of(task));
+  if (!folder) {
+    const Result<TarTotals> none = fail(folder.error());
+    return session.report(none, session.finish(none), success, failure);
+  }
+  // The node knows of all interrupted restores, unless its state was lost or an earlier release has run meanwhile.
+  Result<TarTotals> totals =
+      folder->is_interrupted()
+          ? fail(Errc::conflict, fmt::format("DATA_DIR/{} has data from an interrupted restore; move that "
+                                             "folder elsewhere or delete it",
+                                             launcher::restore_folder_name))
+          : receive_data_folder(session, *folder);
+  if (totals)
+    if (auto stopped = session.stop_copy(); !stopped) totals = fail(stopped.error());
+  std::string former;
+  if (totals) {
+    const Result<void> exchanged = folder->exchange();
+    const Result<RestoreFolder::Settled> settled = folder->settle();
+    if (!settled)
+      return session.send_last(
+          fail(settled.error().code(),
+               "the copy stays stopped until its node has completed or undone the restore: " +
+                   settled.error().message()));
+    if (!settled->is_replaced)
+      totals = fail(exchanged ? Error(Errc::conflict, "another process has changed the folder")
+                              : exchanged.error());
+    former = settled->former;
+  }
+  const auto tidy = [&] {
+    if (folder->is_interrupted()) return;
+    if (auto tidied = folder->tidy(); !tidied) session.warn(tidied.error().message());
+  };
+  if (!totals) tidy();  // the copy may need the room
+  const Result<Value> copy = session.finish(totals);
+  if (totals) tidy();
+  const int status = session.report(totals, copy, success, failure, former);
+  if (!totals) session.drain_client(task.clock);
+  return status;
+}
+
+int serve_restore_recovery(TaskContext& task) {
+  Result<RestoreFolder> folder = RestoreFolder::open(data_path_of(task));
+  const Result<RestoreFolder::Settled> settled = folder ? folder->settle() : fail(folder.error());
+  if (!settled) {
+    (void)task.channel.send_error(settled.error());
+    return 1;
+  }
+  (void)folder->tidy();  // the next restore tries again, and reports a failure
+  return task.channel.send(Value{{"completed", settled->is_replaced}}) ? 0 : 1;
+}
+
+}  // namespace p2p

@@ -1,0 +1,98 @@
+#include "data_archive/data_archive_feature.hpp"
+
+#include <map>
+
+#include "channel/channel_host.hpp"
+#include "channel/sockets.hpp"
+#include "data_archive/data_plan_route.hpp"
+#include "data_archive/data_transfer.hpp"
+#include "feature/placements.hpp"
+#include "hosting/services_folder.hpp"
+#include "model/method_path.hpp"
+
+namespace p2p {
+namespace {
+
+Result<DataOperation> read_operation(const ChannelRequest& request, bool is_restore) {
+  if (!request.user.empty())
+    return fail(Errc::invalid_params, "as: the service's own account is always used; leave it out");
+  for (const auto& [name, value] : request.params.as_object())
+    if (name != "service" && (is_restore || name != "live" || value.kind() != Value::Kind::boolean))
+      return fail(Errc::invalid_params,
+                  "params: expected only `service` and, for a backup, the boolean `live`");
+  if (const Value& service = request.params["service"];
+      !service.is_string() || !is_service_name(service.as_string()) || service == Value("system"))
+    return fail(Errc::invalid_params,
+                "service: expected the name of a service with a data folder, such as db");
+  if (is_restore) return DataOperation::restore;
+  return request.params["live"] == Value(true) ? DataOperation::live_backup : DataOperation::backup;
+}
+
+class DataArchiveFeature final : public Feature {
+ public:
+  DataArchiveFeature(DataArchiveContext& node, Loop& loop) : node_(node), loop_(loop), restores_(node, loop) {
+    for (const bool is_restore : {false, true})
+      node.channels.add({.name = is_restore ? "restore" : "backup",
+                         .open = std::bind_front(&DataArchiveFeature::open, this, is_restore),
+                         .protocol_level = data_archive_level});
+    add_data_plan_route(node);
+  }
+
+  [[nodiscard]] Result<void> load() { return restores_.load(); }
+
+  void tick() override { restores_.tick(); }
+  void begin_stop() override {
+    while (!transfers_.empty())
+      transfers_.begin()->second->abandon(Error(Errc::unavailable, "the node is stopping"));
+  }
+
+ private:
+  /// A service that is deployed elsewhere may have left data here, or may be about to move here.
+  [[nodiscard]] Result<std::string> folder_of(const std::string& service) const {
+    if (!node_.services_folder.first_scan_done()) return fail(not_scanned(service));
+    if (node_.services.find_folder(service) != nullptr ||
+        node_.placements->choice(service) != Placements::Choice::never_deployed)
+      return service;
+    if (const ServiceSlot* const slot = node_.services.find(service)) return slot->folder;
+    return fail(Errc::service_not_found,
+                node_.peers.self() + " has no service " + service + "; see `p2p_admin services`");
+  }
+
+  void open(bool is_restore, const ChannelRequest& request, SocketDone done) {
+    const Result<DataOperation> operation = read_operation(request, is_restore);
+    if (!operation) return done(fail(operation.error()));
+    const Result<std::string> folder = folder_of(request.params["service"].as_string());
+    if (!folder) return done(fail(folder.error()));
+    if (transfers_.contains(*folder) || restores_.is_unfinished(*folder))
+      return done(fail(Errc::conflict,
+                       *folder + ": another backup or restore has not ended yet; try again afterwards"));
+    // The transfer waits for a rollout, since this node may not have heard yet that it has ended.
+    if (*operation != DataOperation::live_backup && !node_.placements->is_rolling(*folder))
+      if (auto possible = check_may_stop(node_, *folder); !possible) return done(fail(possible.error()));
+    auto ends = socket_pair();
+    if (!ends) return done(fail(ends.error()));
+    transfers_[*folder] = std::make_unique<DataTransfer>(
+        node_, loop_, restores_, DataTransfer::Order{*folder, *operation, request.id, request.caller},
+        std::move(ends->first), [this, name = *folder] { transfers_.erase(name); });
+    TaskRequest task{.kind = is_restore ? "restore" : "backup",
+                     .params = Value{{"live", *operation == DataOperation::live_backup}},
+                     .service = TaskService{.name = *folder, .needs_only_data = true}};
+    task.descriptors.push_back(std::move(ends->second));
+    node_.channels.start_task(std::move(task), std::move(done));
+  }
+
+  DataArchiveContext& node_;
+  Loop& loop_;
+  UnfinishedRestores restores_;
+  std::map<std::string, std::unique_ptr<DataTransfer>> transfers_;  // by folder
+};
+
+}  // namespace
+
+Installed install_data_archive(DataArchiveContext& node, Loop& loop) {
+  auto feature = std::make_unique<DataArchiveFeature>(node, loop);
+  if (auto loaded = feature->load(); !loaded) return fail(loaded.error());
+  return feature;
+}
+
+}  // namespace p2p

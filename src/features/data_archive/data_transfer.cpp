@@ -1,0 +1,205 @@
+#include "data_archive/data_transfer.hpp"
+
+#include "base/text/cut_text.hpp"
+#include "feature/placements.hpp"
+#include "hosting/services_folder.hpp"
+#include "model/error_table.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr std::chrono::milliseconds copy_check_interval{50};
+constexpr std::chrono::minutes longest_wait_for_rollout{15};
+/// The service's own timeouts normally end a stop or a start long before.
+constexpr std::chrono::hours longest_wait_for_copy{2};
+constexpr int max_requests_per_turn = 4;
+constexpr std::size_t max_recorded_error = 300;
+
+bool is_up_or_starting(const DataArchiveContext& node, const std::string& folder) {
+  const ServiceSlot* const slot = node.services.find_folder(folder);
+  return slot != nullptr && (slot->is_occupied() || slot->status == ServiceStatus::starting);
+}
+
+bool is_in_rollout(const DataArchiveContext& node, const std::string& folder) {
+  return node.placements->is_rolling(folder) && is_up_or_starting(node, folder);
+}
+
+}  // namespace
+
+Result<void> check_may_stop(const DataArchiveContext& node, const std::string& folder) {
+  if (is_in_rollout(node, folder))
+    return fail(Errc::conflict, folder + ": a rollout is running; try again when it has ended");
+  const ServiceSlot* const slot = node.services.find_folder(folder);
+  if (slot == nullptr || slot->running == nullptr || !(slot->pending || slot->update_reason)) return {};
+  return fail(Errc::conflict, folder +
+                                  ": its last update has failed or awaits a reload, so the running version "
+                                  "could not be started again; reload or disable the service first");
+}
+
+DataTransfer::DataTransfer(DataArchiveContext& node, Loop& loop, UnfinishedRestores& restores, Order order,
+                           UniqueFd task, Job on_end)
+    : node_(node),
+      restores_(restores),
+      order_(std::move(order)),
+      task_(std::move(task)),
+      watch_(loop, task_.fd(), [this] { read_task(); }),
+      on_end_(std::move(on_end)) {
+  event_.caller = order_.caller;
+  event_.action = is_restore() ? "service.restore" : "service.backup";
+  event_.object = order_.folder;
+  event_.params = Value{{"id", order_.channel_id}};
+  if (order_.operation == DataOperation::live_backup) event_.params.set("live", true);
+}
+
+void DataTransfer::read_task() {
+  for (int count = 0; count < max_requests_per_turn; ++count) {
+    const Result<std::optional<ChannelFrame>> received = task_.try_receive();
+    if (!received) break;
+    const std::optional<ChannelFrame>& frame = *received;
+    if (!frame) return;
+    if (const Result<Value> request = frame->message(); !request || !take(*request)) break;
+    if (phase_ == Phase::ended) return;
+  }
+  abandon(Error(Errc::cancelled, "its task has ended early"));
+}
+
+bool DataTransfer::take(const Value& request) {
+  const Value& op = request["op"];
+  if (op == Value("receive") && phase_ == Phase::open && is_restore()) {
+    const Result<void> noted = restores_.note(order_.folder, UnfinishedRestores::Stage::receiving);
+    respond(noted ? Result<Value>(Value::object()) : fail(noted.error()));
+  } else if (op == Value("stop") && phase_ == Phase::open && order_.operation != DataOperation::live_backup) {
+    enter(Phase::awaiting_rollout);
+  } else if (op == Value("finish") && (phase_ == Phase::open || phase_ == Phase::stopped)) {
+    finish(request);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void DataTransfer::respond(const Result<Value>& response) {
+  if (response)
+    task_.queue(*response);
+  else
+    task_.queue(Channel::Type::error, channel_error_body(response.error()));
+  (void)task_.flush_some();  // if the task has gone, reading shows it
+}
+
+/// For the phases in which the task awaits a response.
+void DataTransfer::enter(Phase phase) {
+  phase_ = phase;
+  phase_began_ = node_.clock.now();
+  check_later();
+}
+
+void DataTransfer::check_later() {
+  node_.loop.post_at(node_.clock.now() + copy_check_interval, [this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) check();
+  });
+}
+
+void DataTransfer::check() {
+  if (phase_ == Phase::stopping) return check_stop();
+  if (phase_ == Phase::starting) return check_start();
+  if (is_in_rollout(node_, order_.folder) && node_.clock.now() - phase_began_ < longest_wait_for_rollout)
+    return check_later();
+  begin_stop();
+}
+
+void DataTransfer::begin_stop() {
+  Result<void> possible = check_may_stop(node_, order_.folder);
+  if (possible && is_restore())
+    possible = restores_.note(order_.folder, UnfinishedRestores::Stage::replacing);
+  if (!possible) {
+    phase_ = Phase::open;
+    return respond(fail(possible.error()));
+  }
+  has_stopped_copy_ = is_up_or_starting(node_, order_.folder);
+  node_.services_folder.hold(order_.folder, is_restore() ? "stopped while its data is being restored"
+                                                         : "stopped while its data is being backed up");
+  enter(Phase::stopping);
+}
+
+void DataTransfer::check_stop() {
+  const bool has_stopped = node_.services_folder.has_stopped(order_.folder);
+  if (!has_stopped && node_.clock.now() - phase_began_ < longest_wait_for_copy) return check_later();
+  phase_ = Phase::stopped;
+  if (!has_stopped)
+    return respond(
+        fail(Errc::timeout, "the copy does not stop; see `p2p_admin logs --service " + order_.folder + '`'));
+  const ServiceSlot* const slot = node_.services.find_folder(order_.folder);
+  const std::string kill =
+      slot == nullptr ? "" : node_.services.versions().any_kill_since(slot->service, phase_began_);
+  if (kill.empty()) return respond(Value::object());
+  event_.params.set("killed", true);
+  respond(Value{{"warning", order_.folder + ": " + kill}});
+}
+
+void DataTransfer::finish(const Value& report) {
+  for (const char* const name : {"entries", "bytes"})
+    if (report[name].kind() == Value::Kind::integer) event_.params.set(name, report[name]);
+  has_failed_ = report["error"].is_string();
+  if (has_failed_) event_.params.set("error", cut_text(report["error"].as_string(), max_recorded_error));
+  restores_.forget(order_.folder);
+  node_.services_folder.release(order_.folder);
+  const bool is_start_awaited = has_stopped_copy_ || (is_restore() && !has_failed_);
+  if (is_start_awaited) return enter(Phase::starting);
+  const ServiceSlot* const slot = node_.services.find_folder(order_.folder);
+  conclude(Value(slot == nullptr ? "absent" : slot->running != nullptr ? "running" : "stopped"));
+}
+
+void DataTransfer::check_start() {
+  const std::string& folder = order_.folder;
+  const ServiceSlot* const slot = node_.services.find_folder(folder);
+  const auto waited = node_.clock.now() - phase_began_;
+  if (waited >= longest_wait_for_copy) return conclude(fail(Errc::timeout, "it is still starting"));
+  if (node_.services_folder.is_busy(folder)) return check_later();
+  if (slot == nullptr) return conclude(Value("absent"));
+  if (slot->activity == ServiceSlot::Activity::waiting && slot->has_waited_long)
+    return conclude(fail(Errc::unavailable, slot->step));
+  if (!slot->is_idle() || slot->lease == ServiceSlot::Lease::awaited) return check_later();
+  if (slot->status == ServiceStatus::running) return conclude(Value("running"));
+  if (node_.services_folder.is_disabled(folder)) return conclude(Value("stopped"));
+  // With `enabled = false` in its service.toml, it was stopped before too.
+  if (slot->status == ServiceStatus::stopped)
+    return conclude(has_stopped_copy_ ? fail(Errc::unavailable, slot->disabled_reason)
+                                      : Result<Value>("stopped"));
+  if (!slot->reason) return check_later();
+  conclude(fail(Errc::unavailable, slot->reason->text()));
+}
+
+void DataTransfer::conclude(const Result<Value>& state) {
+  phase_ = Phase::ended;
+  if (!state && !has_failed_)
+    event_.params.set("error",
+                      cut_text("the copy is not running: " + state.error().message(), max_recorded_error));
+  record(state && !has_failed_ ? "ok" : "failed");
+  respond(state ? Result<Value>(Value{{"state", *state}}) : state);
+  // The client may begin its next transfer before the task has exited.
+  node_.loop.post([this, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) std::exchange(on_end_, {})();
+  });
+}
+
+void DataTransfer::record(const std::string& outcome) {
+  event_.outcome = outcome;
+  event_.params.set("stopped", has_stopped_copy_);
+  node_.audit.record(event_);
+}
+
+void DataTransfer::abandon(const Error& why) {
+  if (phase_ != Phase::ended) {
+    const bool is_unfinished = restores_.is_unfinished(order_.folder);
+    if (is_unfinished)
+      restores_.recover(order_.folder);
+    else
+      node_.services_folder.release(order_.folder);
+    event_.params.set("error", why.message());
+    const bool may_have_replaced = is_restore() && phase_ >= Phase::stopped;
+    record(may_have_replaced ? "unknown" : std::string(error_entry(why.code()).name));
+  }
+  std::exchange(on_end_, {})();
+}
+
+}  // namespace p2p

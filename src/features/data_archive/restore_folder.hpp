@@ -1,0 +1,66 @@
+// RestoreFolder: replaces the contents of a data folder so that a power cut leaves either the old or the new ones.
+//
+// The data folder itself cannot be renamed, because it is a mount point in the service's unit. So its entries are moved one by
+// one, and the folders in DATA_DIR/.p2p-restore tell how far that has got:
+//
+//   folders                state                                   `settle`
+//   incoming               the archive is being unpacked           deletes it
+//   incoming, outgoing     the old entries are moving out          moves them back
+//   placing, outgoing      the new entries are moving in           moves the rest
+//   outgoing               the exchange is complete                renames it to `former`, and deletes the earlier one
+//
+// Threads:  any. The calls block.
+// Lifetime: it holds a lock, so a second one waits.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/files/unique_fd.hpp"
+#include "base/result.hpp"
+
+namespace p2p {
+
+class RestoreFolder {
+ public:
+  [[nodiscard]] static Result<RestoreFolder> open(const std::string& data_path);
+
+  /// Whether an exchange has begun and has not been settled.
+  [[nodiscard]] bool is_interrupted() const;
+  /// An empty folder for the new data. Not while `is_interrupted`.
+  [[nodiscard]] Result<UniqueFd> begin();
+  /// Writes the new data to the disk. It may take long, so call it before the service stops.
+  [[nodiscard]] Result<void> sync_incoming() const;
+  /// The service must have stopped. Call `settle` afterwards, which tells which data counts.
+  [[nodiscard]] Result<void> exchange();
+
+  struct Settled {
+    bool is_replaced = false;
+    std::string former{};  ///< the path of the data that was set aside, if there was any
+  };
+  /// Completes or undoes whatever has begun. After an error, the service must not start.
+  [[nodiscard]] Result<Settled> settle();
+  /// Deletes what `settle` has left over. The service may be running.
+  [[nodiscard]] Result<void> tidy() const;
+
+  /// For tests: runs before each rename, and makes it fail by returning false.
+  std::function<bool()> before_rename{};
+
+ private:
+  RestoreFolder(std::string data_path, UniqueFd data, UniqueFd work);
+
+  [[nodiscard]] std::string path_of(std::string_view name) const;
+  [[nodiscard]] Result<UniqueFd> open_part(const char* name) const;
+  [[nodiscard]] Result<void> discard(const char* name) const;
+  [[nodiscard]] Result<void> rename_entry(int from, const std::string& name, int to,
+                                          const std::string& new_name) const;
+  [[nodiscard]] Result<void> rename_part(const char* name, const char* new_name) const;
+  [[nodiscard]] Result<void> remove_empty_part(const char* name) const;
+  [[nodiscard]] Result<void> move_entries(int from, int to) const;
+  [[nodiscard]] Result<Settled> keep_former(int outgoing) const;
+
+  std::string data_path_;
+  UniqueFd data_, work_;
+};
+
+}  // namespace p2p

@@ -1,0 +1,224 @@
+"""`service backup` and `service restore`, with and without faults. The service runs behind a hub."""
+
+import contextlib
+import io
+import json
+import os
+import random
+import shutil
+import signal
+import subprocess
+import tarfile
+import unittest
+import warnings
+
+import p2p_client as p2p
+from testbed.network.dial_out import HubCase, hub_cluster
+from testbed.network.machines import done, network_of
+from testbed.wire import until
+
+# It logs its starts and stops beside the data folder. With the file `stubborn` it ignores SIGTERM, and with `broken` it fails.
+SCRIPT = """cd "$DATA_DIR"
+[ ! -e broken ] || { echo "unreadable database"; exit 1; }
+[ -e rows ] || echo first >rows
+echo "start $(cat rows)" >>../db.log
+trap '[ -e stubborn ] || { echo stop >>../db.log; exit; }' TERM
+while :; do [ ! -e busy ] || echo more >>large; sleep 0.05; done
+"""
+SETTINGS = 'stateful = true\n[timeouts]\nstop = "2s"\n[program]\nrun = ["sh", "db.sh"]\n'
+LARGE = random.Random(1).randbytes(40_000_000)  # more than the buffers on the way can hold
+
+
+def archive(*entries):
+    """Each entry is a name with its content, or with the attributes of another kind of entry."""
+    with tarfile.open(fileobj=(out := io.BytesIO()), mode="w") as tar:
+        for name, content in entries:
+            entry = tarfile.TarInfo(name)
+            for key, value in (content if isinstance(content, dict) else {"size": len(content)}).items():
+                setattr(entry, key, value)
+            tar.addfile(entry, None if isinstance(content, dict) else io.BytesIO(content))
+    return out.getvalue()
+
+
+class ServiceBackup(HubCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.net = cls.enterClassContext(hub_cluster(hubs=(), edges=("db1",), workers=("db2",)))
+        cls.ctl, cls.db1, cls.db2 = cls.net.ctl, cls.net.dial("db1"), cls.net["db2"]
+        (folder := cls.ctl.home / "db").mkdir()
+        (folder / "service.toml").write_text(SETTINGS)
+        (folder / "db.sh").write_text(SCRIPT)
+        cls.ctl.run("deploy", "db", "--node", "db1", "--healthy-for", "0s")
+        cls.data, cls.file = cls.db1.state / "nodes/8001/data/db", cls.ctl.home / "db.tar"
+
+    def setUp(self):
+        self.restore(archive(("rows", b"old\n")))
+        self.data.with_name("db.log").write_text("")
+
+    def log(self, machine=None):
+        return ((machine or self.db1).state / "nodes/8001/data/db.log").read_text().splitlines()
+
+    def await_log(self, *lines):
+        until(lambda: self.log() == list(lines), lambda: f"{self.log()}\n{self.db1.text()[-2000:]}", 60)
+
+    def works(self, *words, code=0):
+        ran = self.ctl.ran("service", *words)
+        self.assertEqual(ran.returncode, code, ran)
+        return ran.stdout + ran.stderr
+
+    def restore(self, content, *options, code=0):
+        (self.ctl.home / "given.tar").write_bytes(content)
+        return self.works("restore", "db", "given.tar", *options, code=code)
+
+    @contextlib.contextmanager
+    def piped(self, *words):
+        with subprocess.Popen(self.ctl.words("service", *words), cwd=self.ctl.home, env=self.ctl.env, stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as client:
+            try:
+                yield client
+            finally:
+                client.kill()
+
+    @contextlib.contextmanager
+    def stalled_backup(self, *options):
+        (self.data / "large").write_bytes(LARGE)
+        os.chown(self.data / "large", self.db1.user, self.db1.user)
+        with self.piped("backup", "db", "-", *options) as client:
+            self.assertTrue(client.stdout.peek(1))
+            yield client
+
+    def restart_node(self, meanwhile=lambda: None):
+        self.db1.stop(signal.SIGKILL)
+        meanwhile()
+        self.db1.start("worker", ready=False)
+        until(lambda: self.net.answers(self.ctl, "db1"), self.db1.text, 60)
+
+    def test_a_backup_stops_the_copy_and_a_restore_brings_its_data_back(self):
+        (self.data / "keys").symlink_to(self.db1.state)
+        os.mknod(self.data / "socket", 0o140600)
+        self.assertIn("1. stop db on db1", self.works("backup", "db", "db.tar", "--dry-run"))
+        self.assertEqual(self.log(), [])
+        self.assertRegex(self.works("backup", "db", "db.tar"), r"(?s)ok: backed up db on db1.*it is running.*socket: left out")
+        self.await_log("stop", "start old")
+        self.assertEqual(done("tar", "-tf", self.file).split(), ["keys", "rows"])
+
+        (self.data / "rows").write_text("later\n")
+        said = self.works("restore", "db", "db.tar")
+        self.await_log("stop", "start old", "stop", "start old")
+        self.assertIn(f"its former data is in {self.data}/.p2p-restore/former", said)
+        self.assertEqual((self.data / ".p2p-restore/former/rows").read_text(), "later\n")
+        self.assertEqual((self.data / "keys").readlink(), self.db1.state)
+        self.assertRegex(said, "keys: it is a link to .* outside")
+        for verb in ("backup", "restore"):
+            self.assertRegex(self.ctl.run("audit", "--node", "db1", "--action", f"service.{verb}"), rf"service.{verb} +db .*ok")
+
+    def test_nothing_starts_the_copy_during_a_backup_and_it_returns_without_the_client(self):
+        with self.stalled_backup() as client:
+            for verb in ("reload", "restart", "enable"):
+                self.assertIn("being backed up", self.works(verb, "db", "--node", "db1", code=7))
+            self.assertIn("another backup or restore", self.works("backup", "db", "second.tar", code=1))
+            (self.ctl.home / "db/version").write_text("2")
+            rollout = self.ctl.beside("deploy", "db", "--node", "db1", "--healthy-for", "0s")
+            until(lambda: "being backed up" in self.ctl.ran("deploy", "ls", "db").stdout, self.ctl.text, 30)
+            self.assertEqual(self.log(), ["stop"])
+            beginning = client.stdout.read(1024)
+        self.assertEqual(rollout.wait(60), 0, self.ctl.text()[-2000:])
+        until(lambda: self.log()[-1] == "start old", self.log)
+        self.assertIn("incomplete", self.restore(beginning, code=2))
+
+    def test_an_interrupted_backup_keeps_the_older_file_and_the_copy_starts_with_its_node(self):
+        self.file.write_text("older")
+        (self.data / "stubborn").touch()
+        stops = self.db1.text().count("being backed up")
+        with self.piped("backup", "db", "db.tar") as client:
+            until(lambda: self.db1.text().count("being backed up") > stops, self.db1.text)
+            self.restart_node(meanwhile=(self.data / "stubborn").unlink)
+            self.assertNotEqual(client.wait(60), 0)
+            self.assertIn(b"no backup was made", client.stderr.read())
+        self.assertEqual([(path.name, path.read_text()) for path in self.ctl.home.glob("db.tar*")], [("db.tar", "older")])
+        until(lambda: self.log()[-1:] == ["start old"], self.db1.text, 60)
+
+    def test_a_kill_and_a_failed_start_are_reported(self):
+        (self.data / "stubborn").touch()
+        self.assertIn("was killed", self.works("backup", "db", "db.tar"))
+        (self.data / "stubborn").unlink()
+        (self.data / "broken").touch()
+        self.assertRegex(self.works("backup", "db", "db.tar", code=3), "(?s)archive is complete, but .*unreadable database")
+
+    def test_a_live_backup_names_the_files_that_change(self):
+        with self.stalled_backup("--live") as client:
+            (self.data / "large").write_text("shorter")
+            (self.data / "rows").unlink()
+            _, said = client.communicate(timeout=60)
+        self.assertEqual((client.returncode, self.log()), (0, []))
+        self.assertRegex(said.decode(), "(?s)large: it changed.*rows: left out, because it vanished")
+
+    def test_a_bad_archive_or_a_full_disk_leaves_the_copy_running(self):
+        rows, outside = ("rows", b"new\n"), self.data.with_name("outside")
+        link = ("link", {"type": tarfile.SYMTYPE, "linkname": str(outside.parent)})
+        for content, why in ((archive(rows)[:1024], "its end is missing"), (archive(), "no files"),
+                             (archive(rows, ("../../../outside", b"x")), "contains `..`"),
+                             (archive(rows, link, ("link/outside", b"x")), "through a link"),
+                             (archive(rows, ("disk", {"type": tarfile.BLKTYPE})), "device")):
+            self.assertRegex(self.restore(content, code=2), "nothing was replaced: .*" + why)
+        work = self.data / ".p2p-restore"
+        on_db1 = ("nsenter", "--mount", "--target", self.db1.node.pid)
+        done(*on_db1, "mount", "-t", "tmpfs", "-o", f"size=8m,uid={self.db1.user}", "tmpfs", work)
+        self.addCleanup(done, *on_db1, "umount", "--lazy", work)
+        self.assertIn("disk full", self.restore(archive(rows, ("large", LARGE)), code=3))
+        self.assertEqual((self.log(), (self.data / "rows").read_text(), outside.exists()), ([], "old\n", False))
+        self.assertEqual(done(*on_db1, "ls", work), "")
+
+    def test_a_restore_that_a_power_cut_interrupts_is_settled_before_the_copy_starts(self):
+        work = self.data / ".p2p-restore"
+        with self.piped("restore", "db", "-") as client:
+            client.stdin.write(archive(("rows", b"new\n"), ("large", LARGE))[:1_000_000])
+            until((work / "incoming/large").exists, self.db1.text)
+
+            def cut_while_replacing():
+                """What the exchange leaves when it has moved the old files out, and no new one in."""
+                until(lambda: not (work / "incoming").exists(), self.db1.text)
+                for part, content in (("outgoing", "old\n"), ("placing", "new\n")):
+                    (work / part).mkdir(parents=True)
+                    (work / part / "rows").write_text(content)
+                (self.data / "rows").unlink()
+                done("chown", "-R", self.db1.user, work)
+                self.assertEqual((marker := self.data.parents[1] / "restores").read_text(), "db receiving\n")
+                marker.write_text("db replacing\n")
+            self.restart_node(cut_while_replacing)
+        until(lambda: "start new" in self.log(), self.db1.text, 60)
+        self.assertEqual([line for line in self.log() if line != "stop"], ["start new"])
+        self.assertEqual((work / "former/rows").read_text(), "old\n")
+
+    def test_the_python_client_does_the_same_and_only_for_admins(self):
+        with network_of(self.ctl), p2p.Cluster(environ={"HOME": str(self.ctl.home)}) as client, warnings.catch_warnings():
+            warnings.simplefilter("ignore", p2p.ClusterWarning)
+            self.assertEqual(client.backup_service("db", path := self.ctl.home / "python.tar").state, "running")
+            with self.assertRaisesRegex(p2p.InvalidParams, "incomplete"):
+                client.restore_service("db", io.BytesIO(path.read_bytes()[:700]))
+            self.assertEqual(client.restore_service("db", path).entries, 1)
+            self.await_log("stop", "start old", "stop", "start old")
+            key = self.ctl.run("user", "add", "olga", "--role", "operator", "--api-key", "-q").strip()
+            with p2p.Cluster(environ={"P2P_COORD": self.ctl.at, "P2P_API_TOKEN": key}) as operator:
+                self.assertRaises(p2p.Forbidden, operator.backup_service, "db", path)
+                self.assertRaises(p2p.Forbidden, operator.open_channel, "db1", "restore", {"service": "db"})
+
+    def test_the_restore_on_another_machine_moves_the_copy_for_good(self):
+        self.works("backup", "db", "db.tar")
+        self.assertIn("is empty", self.works("backup", "db", "db.tar", "--node", "db2", code=5))
+        self.db1.stop(signal.SIGKILL)
+        until(lambda: "db1" not in self.ctl.nodes(), self.ctl.text, 90)
+        before = self.log()
+        result = json.loads(self.ctl.run("service", "restore", "db", "db.tar", "--node", "db2", "-o", "json"))
+        self.assertEqual((result["node_id"], result["state"], self.log(self.db2)), ("db2", "running", ["start old"]))
+        self.restart_node()
+        until(lambda: not (self.db1.home / "services/db").exists(), self.db1.text, 60)
+        self.assertNotIn("start old", self.log()[len(before):])
+
+        shutil.rmtree(self.data)
+        self.works("restore", "db", "db.tar", "--node", "db1")  # while db2 is running
+        until(lambda: self.log(self.db2) == ["start old", "stop"], self.db2.text, 60)
+
+
+if __name__ == "__main__":
+    unittest.main()
