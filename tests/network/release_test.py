@@ -1,6 +1,7 @@
 """`program.release` with real processes: when it runs, what a failure shows, and what becomes of it when nodes die."""
 
 import os
+import shutil
 import signal
 import unittest
 import warnings
@@ -169,6 +170,23 @@ class ReleaseCommands(NetworkCase):
         self.assertIn("succeeded on web2", self.said("deploy", "watch", "shop"))
         self.assertEqual(self.runs(), ["start 1 web1", "end 1 web1", "start 2 web1", "start 3 web1", "start 4 web1",
                                        "start 5 web2", "end 5 web2"])
+
+    def test_it_does_not_fill_the_folder_of_a_stateful_copy_that_has_lost_its_data(self):
+        def deploy(version, status):
+            settings = self.write(version, "pathlib.Path(os.environ['DATA_DIR'], 'tables').touch()") / "service.toml"
+            settings.write_text("stateful = true\n" + settings.read_text())
+            return self.deploy(where=("--node", "web1"), status=status)
+
+        web1 = self.workers[0]
+        deploy(1, 0)
+        self.said("drain", "web1", "--dry-run")  # a plan looks at the data
+        tables, = web1.state.glob("**/shop/tables")
+        web1.stop()
+        shutil.rmtree(tables.parent)
+        web1.start("worker")
+        until(lambda: "had data" in self.ctl.ran("status").stdout, lambda: self.ctl.ran("status"), 60)
+        self.assertIn("data on this machine is missing", deploy(2, 7))
+        self.assertEqual(self.runs(), ["start 1 web1", "end 1 web1"])
 
     def test_it_is_not_skipped_silently_for_a_folder_or_a_package_that_no_plan_has_seen(self):
         web1, web2 = self.workers
