@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { checkLook, close, open, row } from './page.mjs';
+import { button, checkLook, close, open, row } from './page.mjs';
 
 test('a program shows its kind, health and a working address, and no methods', async () => {
   const page = await open('services');
@@ -18,6 +18,19 @@ test('a program shows its kind, health and a working address, and no methods', a
   await copy.getByText(/\bhealthy/i).waitFor();
   assert.equal(await page.getByRole('heading', { name: /Methods|The last hour/ }).count(), 0);
   await checkLook(page, 'program');
+  await close(page);
+});
+
+test('a command runs in the environment of a program, on its machine', async () => {
+  const page = await open('run');
+  await page.getByLabel('Command', { exact: true }).fill('echo found $(ls web.py)');
+  await page.getByLabel('In the service').fill('shop');
+  await page.getByText('p2p_admin run --in shop').waitFor();
+  await button(page, 'Run on 1 node').click();
+  await page.getByText('Run in the environment of the service shop.').waitFor();
+  await row(page, 'web-1').getByText('found web.py').waitFor();
+  await page.go('jobs');
+  await row(page, 'service shop').getByText('1 of 1').waitFor();
   await close(page);
 });
 

@@ -14,7 +14,7 @@ import { Retry } from './job_retry.tsx';
 
 const t = texts({
   en: {
-    all: 'All jobs', job: 'Job {id}', account: 'Run as {account}, outside the node’s sandbox.', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by} on {at}.',
+    all: 'All jobs', job: 'Job {id}', account: 'Run as {account}, outside the node’s sandbox.', service: 'Run in the environment of the service {service}.', about: '{ok} of {total} ok, {failed} failed, {other} not run or unknown. Started by {by} on {at}.',
     queued: 'Queued: {why}', node: 'Node', state: 'State', code: 'Exit status', time: 'Duration', last: 'Last line', nodes: 'Nodes', output: 'Output', view: 'Output view',
     coming: 'In order of arrival', together: 'Group identical output', of: 'Output from', every: 'all nodes', none: 'No output yet.', silent: 'The command produced no output.', same: { one: '{n} node: {names}', other: '{n} nodes: {names}' },
     cut: 'Earlier output is not shown here. To see all stored output, run:', stopped: 'The failure limit was exceeded, so the remaining nodes were skipped.',
@@ -22,7 +22,7 @@ const t = texts({
     incomplete: 'The output is incomplete: part of it was dropped.', unsaved: 'The job could not be saved, so it was not started on the remaining nodes.', unknown: 'The outcome is unknown on {names}. The job may have run there.',
   },
   ru: {
-    all: 'Все задания', job: 'Задание {id}', account: 'От имени {account}, вне песочницы узла.', about: 'Успешно {ok} из {total}, сбоев {failed}, не выполнено или неизвестно {other}. Начато: {by}, {at}.',
+    all: 'Все задания', job: 'Задание {id}', account: 'От имени {account}, вне песочницы узла.', service: 'В окружении сервиса {service}.', about: 'Успешно {ok} из {total}, сбоев {failed}, не выполнено или неизвестно {other}. Начато: {by}, {at}.',
     queued: 'В очереди: {why}', node: 'Узел', state: 'Состояние', code: 'Код', time: 'Время', last: 'Последняя строка', nodes: 'Узлы', output: 'Вывод', view: 'Вид вывода',
     coming: 'По мере поступления', together: 'Одинаковый вывод вместе', of: 'Вывод узла', every: 'всех', none: 'Вывода пока нет.', silent: 'Ничего не выведено.',
     same: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' },
@@ -70,6 +70,7 @@ function Overview({ job }: { job: Job }) {
       <p aria-live="polite">{t('about', { ok: job.success_count, total: job.total_count, failed: ended.length - other, other, by: job.by, at: dateAndTime(job.started_at) })}</p>
       {[...new Set(nodes.flatMap((node) => node.warnings ?? []))].map((warning) => <p key={warning} class="note warn">▲ {warning}</p>)}
       {job.as && <p>{t('account', { account: job.as })}</p>}
+      {job.in && <p>{t('service', { service: job.in })}</p>}
       {job.stopped_by === 'max_failures' && <p class="note warn">{t('stopped')}</p>}
       {job.stopped_by === 'write_failed' && <p class="note warn">{t('unsaved')}</p>}
       {job.stopped_by === 'client' && <p class="note warn">{t('left')}</p>}

@@ -15,13 +15,13 @@ import { Retry } from './job_retry.tsx';
 
 const t = texts({
   en: {
-    jobs: 'Jobs', job: 'Job', status: 'Status', ok: 'Succeeded', of: '{ok} of {total}', warned: '{n} with warnings', by: 'User', account: 'Run as', started: 'Started', what: 'Command',
+    jobs: 'Jobs', job: 'Job', status: 'Status', ok: 'Succeeded', of: '{ok} of {total}', warned: '{n} with warnings', by: 'User', account: 'Run as', service: 'service {service}', started: 'Started', what: 'Command',
     none: 'No jobs have been run yet.', noMatch: 'There are no such jobs.', role: 'Viewing jobs requires the admin role or a rule.', retryOf: 'retry of {id}', newest: 'Only the newest {n} of {total} jobs are listed and searched.', more: 'Load more',
     all: 'All', failed: 'Failed', running: 'Running', search: 'Search jobs', kind: 'Kind',
     any: 'All kinds', command: 'Commands', unit: 'Units', reboot: 'Reboots', patch: 'Updates', upgrade: 'Upgrades', config: 'Settings',
   },
   ru: {
-    jobs: 'Задания', job: 'Задание', status: 'Состояние', ok: 'Успешно', of: '{ok} из {total}', warned: 'с предупреждениями: {n}', by: 'Кто', account: 'От имени', started: 'Начато', what: 'Команда',
+    jobs: 'Задания', job: 'Задание', status: 'Состояние', ok: 'Успешно', of: '{ok} из {total}', warned: 'с предупреждениями: {n}', by: 'Кто', account: 'От имени', service: 'сервис {service}', started: 'Начато', what: 'Команда',
     none: 'Пока ничего не выполнялось.', noMatch: 'Таких заданий нет.', role: 'Для просмотра заданий нужна роль admin или правило.', retryOf: 'повтор {id}', newest: 'Список и поиск охватывают только последние задания: {n} из {total}.', more: 'Загрузить ещё',
     all: 'Все', failed: 'Со сбоем', running: 'Выполняются', search: 'Поиск заданий', kind: 'Вид',
     any: 'Все виды', command: 'Команды', unit: 'Юниты', reboot: 'Перезагрузки', patch: 'Обновления', upgrade: 'Смена версии', config: 'Настройки',
@@ -72,7 +72,7 @@ export function Jobs({ node = '', runbook = '', state = '', kind = '' }: { node?
     { id: 'command', title: t('what'), value: (job) => job.title ?? job.command, cell: (job) => <code class="short-text">{job.title ?? job.command}</code> },
     { id: 'ok', title: t('ok'), value: (job) => job.success_count, cell: (job) => <>{t('of', { ok: job.success_count, total: job.total_count })}{job.warning_count ? <div class="warn">▲ {t('warned', { n: job.warning_count })}</div> : null}</> },
     { id: 'by', title: t('by'), value: (job) => job.by },
-    { id: 'as', title: t('account'), value: (job) => job.as },
+    { id: 'as', title: t('account'), value: (job) => (job.in ? t('service', { service: job.in }) : job.as) },
     { id: 'started', title: t('started'), value: (job) => -new Date(job.started_at).getTime(), cell: (job) => ago(job.started_at), saved: (job) => job.started_at },
     { id: 'retry', title: '', value: () => '', cell: (job) => ['failed', 'interrupted'].includes(job.status) && !job.stdin && <Retry job={job} isInList /> },
   ];

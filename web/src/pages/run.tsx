@@ -13,25 +13,26 @@ import { ProblemBox } from '../parts/problem.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
 import { link } from '../route.ts';
 import { accountsFor, allowedMachines, mayByRoleOrRule } from '../rules.ts';
+import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import { maySeeJobs } from './jobs.tsx';
 
 const t = texts({
   en: {
-    title: 'Run', what: 'Command or script', command: 'Command', script: 'Script', arguments: 'Arguments, one per line', timeout: 'Time limit per node', folder: 'Working directory', account: 'Run as',
+    title: 'Run', what: 'Command or script', command: 'Command', script: 'Script', arguments: 'Arguments, one per line', timeout: 'Time limit per node', folder: 'Working directory', account: 'Run as', service: 'In the service',
     run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, role: 'Running commands requires the admin role or a rule.', jobs: 'Earlier commands and their output',
-    effect: 'This will run as the node’s user.', effectAs: 'This will run as {account}, outside the node’s sandbox.', about: 'The command runs as the node’s user unless you name another account, and continues if you close this page. Its text is recorded in the audit log.',
+    effect: 'This will run as the node’s user.', effectAs: 'This will run as {account}, outside the node’s sandbox.', effectIn: 'This will run in the environment of the service {service}.', about: 'The command runs as the node’s user unless you name another account, and continues if you close this page. Its text is recorded in the audit log.',
   },
   ru: {
-    title: 'Команды', what: 'Что выполнить', command: 'Команда', script: 'Скрипт', arguments: 'Аргументы, по одному в строке', timeout: 'Предел времени на каждом узле', folder: 'Рабочий каталог', account: 'От имени',
+    title: 'Команды', what: 'Что выполнить', command: 'Команда', script: 'Скрипт', arguments: 'Аргументы, по одному в строке', timeout: 'Предел времени на каждом узле', folder: 'Рабочий каталог', account: 'От имени', service: 'В сервисе',
     run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, role: 'Для команд нужна роль admin или правило.', jobs: 'Прежние команды и их вывод',
-    effect: 'Выполнит от имени пользователя узла.', effectAs: 'Выполнит от имени {account}, вне песочницы узла.', about: 'Выполняется от имени пользователя узла, если не указан другой, продолжается и без этой страницы, текст записывается в журнал.',
+    effect: 'Выполнит от имени пользователя узла.', effectAs: 'Выполнит от имени {account}, вне песочницы узла.', effectIn: 'Выполнит в окружении сервиса {service}.', about: 'Выполняется от имени пользователя узла, если не указан другой, продолжается и без этой страницы, текст записывается в журнал.',
   },
 });
 
 type Kind = 'command' | 'script';
 /** What the form holds, also after a look at another page. */
-const draft = signal<{ kind: Kind; text: string; words: string; account?: string }>({ kind: 'command', text: '', words: '' });
+const draft = signal<{ kind: Kind; text: string; words: string; account?: string; service?: string }>({ kind: 'command', text: '', words: '' });
 
 export function Run() {
   return (
@@ -46,30 +47,33 @@ export function Run() {
 
 function Starter() {
   const { kind, text, words } = draft.value;
-  const account = accountAmong(accountsFor('run'), draft.value.account ?? '');
+  const service = may('admin') ? (draft.value.service ?? '') : '';
+  const account = service ? '' : accountAmong(accountsFor('run'), draft.value.account ?? '');
   const [timeout, setTimeLimit] = useState('');
   const [folder, setFolder] = useState('');
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>(null);
   const targets = useTargets(fleetOf(nodes.value), allowedMachines('admin', 'run', account), true);
-  const chosen = targets.nodes;
+  const isOneCopy = service !== '' && !targets.isNamed; // the node chooses the machine
+  const count = isOneCopy ? 1 : targets.nodes.length;
   const listed = words.split('\n').filter(Boolean);
   const change = (part: Partial<typeof draft.value>) => (draft.value = { ...draft.value, ...part });
 
   const request = {
     ...(kind === 'command' ? { command: text } : { script: text, arguments: listed }),
-    ...targetMembers(targets),
+    ...(isOneCopy ? {} : targetMembers(targets)),
+    ...(service ? { in: service } : {}),
     ...(account ? { as: account } : {}),
     ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}),
     ...(folder ? { working_dir: folder } : {}),
   };
   const what = kind === 'command' ? ['--', quoted(text || 'uptime')] : ['--script FILE', ...(listed.length ? ['--', ...listed.map(quoted)] : [])];
-  const command = ['p2p_admin run', account && `--as ${quoted(account)}`, targets.options, timeout && `--timeout ${timeout}`, folder && `--dir ${quoted(folder)}`, ...what].filter(Boolean).join(' ');
+  const command = ['p2p_admin run', account && `--as ${quoted(account)}`, service && `--in ${quoted(service)}`, targets.options, timeout && `--timeout ${timeout}`, folder && `--dir ${quoted(folder)}`, ...what].filter(Boolean).join(' ');
   const propose = async () => {
     const start = () => startJob(request);
     const plan = await post<Plan>('/jobs', { ...request, dry_run: true });
-    if ((targets.isNamed || chosen.length === 1) && obstaclesOf(plan).length === 0) return openJob(await start());
-    confirmPlan(plan, { title: t('run', { n: chosen.length }), effect: t(account ? 'effectAs' : 'effect', { account }), command, start });
+    if ((targets.isNamed || count === 1) && obstaclesOf(plan).length === 0) return openJob(await start());
+    confirmPlan(plan, { title: t('run', { n: count }), effect: service ? t('effectIn', { service }) : t(account ? 'effectAs' : 'effect', { account }), command, start });
   };
   const submit = async (event: Event) => {
     event.preventDefault();
@@ -103,11 +107,12 @@ function Starter() {
       <TargetPicker targets={targets} />
       <div class="row">
         <label>{t('timeout')} <input class="short" value={timeout} placeholder="10m" pattern="\d+[smhd]" onInput={(event) => setTimeLimit(event.currentTarget.value)} /></label>
-        <AccountField title={t('account')} value={account} choices={accountsFor('run')} change={(name) => change({ account: name })} />
-        <label>{t('folder')} <input value={folder} placeholder="/" pattern="/.*" onInput={(event) => setFolder(event.currentTarget.value)} /></label>
+        {!service && <AccountField title={t('account')} value={account} choices={accountsFor('run')} change={(name) => change({ account: name })} />}
+        {may('admin') && <label>{t('service')} <input class="short" value={service} autocapitalize="off" spellcheck={false} onInput={(event) => change({ service: event.currentTarget.value.trim() })} /></label>}
+        <label>{t('folder')} <input value={folder} placeholder={service ? '' : '/'} pattern="/.*" onInput={(event) => setFolder(event.currentTarget.value)} /></label>
       </div>
       <div class="row">
-        <button class="primary" disabled={busy || !targets.isReady}>{t('run', { n: chosen.length })}</button>
+        <button class="primary" disabled={busy || !targets.isReady}>{t('run', { n: count })}</button>
       </div>
       <CommandLine command={command} />
       {error !== null && <ProblemBox error={error} />}

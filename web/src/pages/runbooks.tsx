@@ -26,13 +26,13 @@ const t = texts({
   en: {
     title: 'Runbooks', role: 'Runbooks require the admin role or a rule.', none: 'There are no runbooks.', name: 'Name', about: 'Description', schedule: 'Schedule', next: 'Next run (your time)', last: 'Last scheduled run',
     paused: 'Paused by {by}', pause: 'Pause', resume: 'Resume', due: 'Due', result: 'Result', job: 'Job', jobs: 'Jobs', reason: 'Reason', never: 'No run has been due yet.', pattern: 'must match the runbook’s format', formats: 'Formats of the parameters', nodes: 'Nodes',
-    among: 'Leave empty for all machines {which}', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition', services: 'Services that may start it',
+    among: 'Leave empty for all machines {which}', one: 'It runs on one machine that has {service}', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition', services: 'Services that may start it',
     lacking: 'The change has not yet reached {nodes}.',
   },
   ru: {
     title: 'Сценарии', role: 'Для сценариев нужна роль admin или правило.', none: 'Сценариев нет.', name: 'Имя', about: 'Описание', schedule: 'Расписание', next: 'Следующий запуск (ваше время)', last: 'Последний по расписанию',
     paused: 'Приостановлено: {by}', pause: 'Приостановить', resume: 'Возобновить', due: 'Время', result: 'Результат', job: 'Задание', jobs: 'Задания', reason: 'Причина', never: 'Запусков пока не было.', pattern: 'в формате, который задан в сценарии', formats: 'Форматы параметров', nodes: 'Узлы',
-    among: 'пусто — все машины {which}', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение', services: 'Сервисы, которые могут его запускать',
+    among: 'пусто — все машины {which}', one: 'выполняется на одной машине с сервисом {service}', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение', services: 'Сервисы, которые могут его запускать',
     lacking: 'Изменение ещё не дошло до {nodes}.',
   },
 });
@@ -115,7 +115,7 @@ function Starter({ book }: { book: Runbook }) {
         </label>
       ))}
       <label class="field">
-        <span>{t('nodes')} <small>{t('among', { which: selectionText(isLimited ? { nodes: own } : (book.select ?? {})) })}</small></span>
+        <span>{t('nodes')} <small>{book.in && selectors.length === 0 ? t('one', { service: book.in }) : t('among', { which: selectionText(isLimited ? { nodes: own } : (book.select ?? {})) })}</small></span>
         <input value={parameter('nodes')} autocapitalize="off" spellcheck={false} onInput={(event) => setParameters({ nodes: event.currentTarget.value })} />
       </label>
       {isLimited && <small>{t('limited')}</small>}

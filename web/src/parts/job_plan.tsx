@@ -11,14 +11,14 @@ import { Obstacles, obstaclesOf } from './obstacles.tsx';
 
 const t = texts({
   en: {
-    batches: 'Batches, in order', arguments: 'Arguments', folder: 'Working directory', account: 'Run as', failures: 'Maximum failures', off: 'These machines are off:',
+    batches: 'Batches, in order', arguments: 'Arguments', folder: 'Working directory', account: 'Run as', service: 'In the service', failures: 'Maximum failures', off: 'These machines are off:',
     left: 'Left out, because the job may have run there:', env: 'The values of the job’s variables are never stored. Enter them again.', empty: 'empty value',
     outage: 'Allow an outage of the coordinators or of the machines behind a hub', waitJobs: 'Wait for other jobs on the machine',
     force: 'Force: restart despite locks, package managers, or a node that would not start again',
     services: 'Deployed services', as_saved: 'As the runbook defines', usual: 'Avoid an outage where possible', keep_available: 'Never stop the last ready copy', ignore_services: 'Do not wait for them',
   },
   ru: {
-    batches: 'Группы по порядку', arguments: 'Аргументы', folder: 'Рабочий каталог', account: 'От имени', failures: 'Допустимое число сбоев', off: 'Эти машины выключены:',
+    batches: 'Группы по порядку', arguments: 'Аргументы', folder: 'Рабочий каталог', account: 'От имени', service: 'В сервисе', failures: 'Допустимое число сбоев', off: 'Эти машины выключены:',
     left: 'Пропущены, так как задание могло там выполниться:', env: 'Значения переменных задания не сохраняются. Введите их снова.', empty: 'пустое значение',
     outage: 'Разрешить простой координаторов или машин за хабом', waitJobs: 'Ждать другие задания на машине',
     force: 'Принудительно: несмотря на блокировки, менеджеры пакетов и узел, который не запустится снова',
@@ -54,7 +54,7 @@ function Details({ plan, variables }: { plan: Plan; variables: string[] }) {
   const { request, batches, left_unknown: left = [] } = plan;
   const reached = new Set(batches.flat());
   const off = plan.nodes.map((node) => node.node_id).filter((id) => !reached.has(id));
-  const options = [[t('arguments'), request.arguments?.map(quoted).join(' ')], [t('folder'), request.working_dir], [t('account'), request.as ?? plan.as], [t('failures'), plan.max_failures?.toString()]];
+  const options = [[t('arguments'), request.arguments?.map(quoted).join(' ')], [t('folder'), request.working_dir], [t('account'), request.as ?? plan.as], [t('service'), plan.in], [t('failures'), plan.max_failures?.toString()]];
   return (
     <>
       <p><code class="wrap">{plan.title}</code></p>
