@@ -209,7 +209,7 @@ TEST(JobIntake, a_runbook_does_not_touch_the_empty_folder_of_a_copy_that_awaits_
 
   ASSERT_TRUE(
       keeper.submit({.work = CommandJob{.text = "tar x", .service = "db"}, .select = on_its_machine}));
-  EXPECT_EQ(keeper.cluster.remote.sent.size(), 1U);
+  EXPECT_THAT(keeper.cluster.remote.sent.at(0).params, testing::HasSubstr("tar x"));
 }
 
 TEST(JobIntake, a_feature_that_submits_one_key_across_a_takeover_gets_one_job) {

@@ -1,0 +1,182 @@
+"""`run --in` and `runbook set --in`, for services that share their node's account."""
+
+import http.client
+import json
+import ssl
+import unittest
+
+import p2p_client as p2p
+from testbed.network.apply_kit import ApplyCase
+from testbed.network.machines import NetworkCase, cluster, network_of
+from testbed.wire import until
+
+SECRET = "correct-horse-battery"
+SHOP = """vars = { PASSWORD = "PASSWORD" }
+[program]
+run = ["sleep", "600"]
+env = { MODE = "production" }
+"""
+SLEEPER = '[program]\nrun = ["sleep", "600"]\n'
+
+
+def deploy(hub, name, nodes, settings=SLEEPER):
+    (folder := hub.home / name).mkdir(exist_ok=True)
+    (folder / "service.toml").write_text(settings)
+    (folder / "motto").write_text("tea\n")
+    hub.run("deploy", name, "--node", nodes, "--healthy-for", "0s", "--batch", "2", "--yes")
+
+
+class ServiceCommands(ApplyCase):
+    """`shop` runs on web1 and web2, and not on the coordinator."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        code, said = cls.hub.tool(None, "var", "set", "PASSWORD", "--for", "shop", "--node", "web1,web2", text=SECRET)
+        assert code == 0, said
+        deploy(cls.hub, "shop", "web1,web2", SHOP)
+
+    def marked(self, mark, service="shop"):
+        """The machines on which that file is in the service's data folder."""
+        return [name for name in self.NAMES if list(self.net[name].state.glob(f"**/{service}/{mark}"))]
+
+    def key_of(self, name, role):
+        return self.hub.run("user", "add", name, "--role", role, "--api-key", "-q").strip()
+
+    def test_it_runs_once_with_the_files_variables_and_data_of_the_service(self):
+        said = self.hub.run("run", "--in", "shop", "--", 'touch "$DATA_DIR/once"; echo $MODE $(cat motto)')
+        self.assertEqual(said, "web1 | production tea\n")
+        self.assertEqual(self.marked("once"), ["web1"])
+        self.assertEqual(self.hub.json("jobs")["jobs"][0]["in"], "shop")
+        self.assertIn("run in shop -- touch", self.hub.run("audit"))
+        self.assertIn(", in shop: true", self.hub.run("run", "--in", "shop", "--dry-run", "--", "true"))
+        self.assertEqual(self.hub.run("run", "--in", "shop", "--dir", "/", "--", "pwd"), "web1 | /\n")
+
+    def test_the_secrets_of_the_service_are_masked_also_in_the_stored_output(self):
+        ran = self.hub.ran("run", "--in", "shop", "--", "echo $PASSWORD ${#PASSWORD}; env >&2")
+        self.assertIn(f"web1 | *** {len(SECRET)}\n", ran.stdout)
+        self.assertNotIn(SECRET, ran.stderr)
+        job = self.hub.json("jobs")["jobs"][0]["job_id"]
+        stored = self.hub.ran("jobs", "log", job)
+        self.assertIn("PASSWORD=***", stored.stdout + stored.stderr)
+        self.assertNotIn(SECRET, stored.stdout + stored.stderr + self.hub.run("jobs", "show", job, "-o", "json"))
+
+    def test_a_script_gets_its_arguments_input_and_variables(self):
+        self.write("load.sh", 'read line; echo "$1 $line $MODE $EXTRA"')
+        code, said = self.hub.tool("env", "EXTRA=more", self.hub.program, "run", "--in", "shop", "--stdin", "--env", "EXTRA",
+                                   "--script", "load.sh", "--", "first", text="rows\n")
+        self.assertEqual(code, 0, said)
+        self.assertIn("web1 | first rows production more", said)
+
+    def test_each_selected_machine_runs_it_and_one_without_the_service_fails(self):
+        said = self.hub.run("run", "--in", "shop", "--node", "*", "--", 'touch "$DATA_DIR/each"', code=7)
+        self.assertRegex(said, "hub.*shop is not deployed to this machine")
+        self.assertEqual(self.marked("each"), ["web1", "web2"])
+
+    def test_a_retry_runs_in_the_service_again(self):
+        self.hub.run("run", "--in", "shop", "--", 'cd "$DATA_DIR"; mv tried retried || ! touch tried', code=7)
+        self.hub.run("jobs", "retry", self.hub.json("jobs")["jobs"][0]["job_id"], "--yes")
+        self.assertEqual(self.marked("retried"), ["web1"])
+
+    def test_a_mistake_runs_nothing(self):
+        touch = ("--", "touch", mark := self.hub.home / "mistake")
+        for options, words in ((("--in", "shoe"), "no service shoe is deployed"), (("--in", "../shop"), "expected the name"),
+                               (("--in", ""), "--in"), (("--in", "shop", "--as", "root"), "cannot be combined"),
+                               (("--in", "shoe", "--node", "hub"), "shoe")):
+            ran = self.hub.ran("run", *options, *touch)
+            self.assertNotEqual(ran.returncode, 0, options)
+            self.assertIn(words, ran.stderr)
+        self.assertFalse(mark.exists())
+
+    def test_a_ready_copy_is_preferred_and_one_that_is_down_still_runs_commands(self):
+        deploy(self.hub, "till", "web1,web2", '[program]\nrun = ["sh", "-c", \'test ! -e "$DATA_DIR/broken" && exec sleep 600\']\n')
+        self.hub.run("run", "--in", "till", "--", 'touch "$DATA_DIR/broken"')
+        self.hub.ran("service", "restart", "till", "--node", "web1", "--yes")
+        until(lambda: self.hub.run("run", "--in", "till", "--", "echo here") == "web2 | here\n", "web2 is chosen")
+        self.hub.run("run", "--in", "till", "--node", "web1", "--", 'rm "$DATA_DIR/broken"')
+        self.assertEqual(self.marked("broken", "till"), [])
+
+    def test_a_service_that_was_installed_by_hand_is_found(self):
+        self.net["web2"].serve("manual", {"service.toml": '[program]\nrun = ["sleep", "600"]\nenv = { MODE = "manual" }\n'})
+        until(lambda: self.hub.run("run", "--in", "manual", "--", "echo $MODE") == "web2 | manual\n", "web2 runs it", 60)
+
+    def test_only_a_runbook_opens_it_to_a_lower_role_and_then_on_one_machine(self):
+        eve = {"P2P_API_TOKEN": self.key_of("eve", "operator"), "P2P_COORD": self.hub.at}
+        self.hub.run("allow", "eve", "run", "--as", "root", "--node", "*", "--yes")
+        for options in (), ("--node", "web1"):
+            ran = self.hub.ran("run", "--in", "shop", *options, "--", 'touch "$DATA_DIR/hers"', env=eve)
+            self.assertIn("requires the admin role", ran.stderr)
+        self.hub.run("runbook", "set", "hers", "--in", "shop", "--", 'touch "$DATA_DIR/hers"; echo $PASSWORD')
+        self.assertNotEqual(self.hub.ran("run", "--runbook", "hers", env=eve).returncode, 0)
+        self.assertEqual(self.marked("hers"), [])
+        self.hub.run("allow", "eve", "runbook:hers", "--node", "*")
+        ran = self.hub.ran("run", "--runbook", "hers", "--node", "*", env=eve)
+        self.assertEqual((ran.returncode, ran.stdout), (0, "web1 | ***\n"), ran.stderr)
+        self.assertIn("only web1 of the selected ones was chosen", ran.stderr)
+        self.assertEqual(self.marked("hers"), ["web1"])
+
+    def test_a_runbook_of_the_file_is_exported_and_follows_its_service(self):
+        text = """[runbooks.dump]\njob = { in = "blog", command = 'echo dumped >"$DATA_DIR/dump"; echo done' }\n"""
+        said = self.apply(text)
+        self.assertIn("blog is not deployed", said)
+        self.assertNotIn("all machines", said)
+        self.matches(text)
+        self.assertEqual(self.exported()["runbooks"]["dump"]["job"]["in"], "blog")
+        for node in "web2", "web1":
+            deploy(self.hub, "blog", node)
+            self.assertEqual(self.hub.run("run", "--runbook", "dump"), f"{node} | done\n")
+            self.assertIn(node, self.marked("dump", "blog"))
+
+    def test_a_schedule_runs_it_on_one_machine(self):
+        self.hub.run("runbook", "set", "tick", "--in", "shop", "--cron", "* * * * *", "--", 'touch "$DATA_DIR/tick"')
+        self.addCleanup(self.hub.run, "runbook", "rm", "tick", "--yes")
+        until(lambda: self.marked("tick"), lambda: self.hub.run("runbook", "ls", "tick"), 90)
+        job, *_ = (job for job in self.hub.json("jobs")["jobs"] if job.get("runbook") == "tick")
+        self.assertEqual((job["in"], job["total_count"]), ("shop", 1), json.dumps(job))
+
+    def test_an_assistant_names_the_service_and_is_told_where_a_runbook_runs(self):
+        self.hub.run("runbook", "set", "motto", "--in", "shop", "--", "cat motto")
+        token = self.hub.run("token", "issue", "-q", "--role", "admin").strip()
+        any_certificate = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        any_certificate.check_hostname, any_certificate.verify_mode = False, ssl.CERT_NONE
+
+        def ask(method, **params):
+            with network_of(self.hub):
+                connection = http.client.HTTPSConnection(self.hub.at, context=any_certificate, timeout=60)
+                self.addCleanup(connection.close)
+                connection.request("POST", "/mcp", json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}),
+                                   {"Authorization": f"Bearer {token}", "Content-Type": "application/json"})
+                return json.load(connection.getresponse())["result"]
+
+        tools = {tool["name"]: tool for tool in ask("tools/list")["tools"]}
+        self.assertIn("one machine that has the service shop", tools["runbook_motto"]["description"])
+        result = ask("tools/call", name="start_job", arguments={"in": "shop", "command": 'touch "$DATA_DIR/mcp"; echo $PASSWORD'})
+        self.assertFalse(result.get("isError"), result)
+        self.assertNotIn(SECRET, json.dumps(result))
+        self.assertEqual(self.marked("mcp"), ["web1"])
+
+    def test_the_python_client_names_the_service(self):
+        environ = {"P2P_COORD": self.hub.at, "P2P_API_TOKEN": self.key_of("ci", "admin")}
+        with network_of(self.hub), p2p.Cluster(environ=environ) as cluster:
+            cluster.run('touch "$DATA_DIR/python"', in_service="shop")
+        self.assertEqual(self.marked("python"), ["web1"])
+
+
+class MachineThatIsOff(NetworkCase):
+    def test_another_copy_runs_it_unless_the_service_is_stateful(self):
+        with cluster("hub", "web1", "web2") as net:
+            hub = net["hub"]
+            deploy(hub, "shop", "web1,web2")
+            deploy(hub, "db", "web1,web2", "stateful = true\n" + SLEEPER)
+            hub.run("run", "--in", "db", "--node", "web1", "--", 'touch "$DATA_DIR/rows"')
+            until(lambda: hub.json("deploy", "ls", "db").get("data_nodes") == ["web1"], lambda: hub.json("deploy", "ls", "db"), 90)
+            net["web1"].stop()
+            hub.wait_nodes("hub", "web2")
+            self.assertEqual(hub.run("run", "--in", "shop", "--", "echo here"), "web2 | here\n")
+            said = hub.run("run", "--in", "db", "--", 'touch "$DATA_DIR/dump"', code=7)
+            self.assertRegex(said, "web1.*the machine is off")
+            self.assertEqual(list(net["web2"].state.glob("**/db/dump")), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
