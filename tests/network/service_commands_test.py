@@ -89,7 +89,8 @@ class ServiceCommands(ApplyCase):
         self.assertFalse(mark.exists())
 
     def test_a_ready_copy_is_preferred_and_one_that_is_down_still_runs_commands(self):
-        deploy(self.hub, "till", "web1,web2", '[program]\nrun = ["sh", "-c", \'test ! -e "$DATA_DIR/broken" && exec sleep 600\']\n')
+        deploy(self.hub, "till", "web1,web2",
+               '[program]\nrun = ["sh", "-c", \'test ! -e "$DATA_DIR/broken" && exec sleep 600\']\n')
         self.hub.run("run", "--in", "till", "--", 'touch "$DATA_DIR/broken"')
         self.hub.ran("service", "restart", "till", "--node", "web1", "--yes")
         until(lambda: self.hub.run("run", "--in", "till", "--", "echo here") == "web2 | here\n", "web2 is chosen")
@@ -163,19 +164,29 @@ class ServiceCommands(ApplyCase):
 
 
 class MachineThatIsOff(NetworkCase):
-    def test_another_copy_runs_it_unless_the_service_is_stateful(self):
+    def test_another_copy_runs_it_unless_the_data_of_a_stateful_service_is_there(self):
         with cluster("hub", "web1", "web2") as net:
             hub = net["hub"]
             deploy(hub, "shop", "web1,web2")
             deploy(hub, "db", "web1,web2", "stateful = true\n" + SLEEPER)
             hub.run("run", "--in", "db", "--node", "web1", "--", 'touch "$DATA_DIR/rows"')
-            until(lambda: hub.json("deploy", "ls", "db").get("data_nodes") == ["web1"], lambda: hub.json("deploy", "ls", "db"), 90)
+            until(lambda: "data_nodes" in (hub.state / "deployments.json").read_text(), "the writer knows of the data", 90)
             net["web1"].stop()
             hub.wait_nodes("hub", "web2")
             self.assertEqual(hub.run("run", "--in", "shop", "--", "echo here"), "web2 | here\n")
             said = hub.run("run", "--in", "db", "--", 'touch "$DATA_DIR/dump"', code=7)
             self.assertRegex(said, "web1.*the machine is off")
             self.assertEqual(list(net["web2"].state.glob("**/db/dump")), [])
+
+            rows, = net["web1"].state.glob("**/db/rows")
+            rows.unlink()
+            net["web1"].start("worker", "--coord", hub.at, ready=False)
+            until(lambda: "stateful_data_missing" in hub.ran("status", "-o", "json").stdout, lambda: hub.ran("status"), 90)
+            hub.run("runbook", "set", "dump", "--in", "db", "--node", "web1", "--", 'touch "$DATA_DIR/dump"')
+            self.assertIn("the data of db is missing", hub.run("run", "--runbook", "dump", code=7))
+            ran = hub.ran("run", "--in", "db", "--", 'touch "$DATA_DIR/dump"')
+            self.assertIn("the data of db is missing on web1", ran.stderr)
+            self.assertEqual([path for name in ("web1", "web2") for path in net[name].state.glob("**/db/dump")], [])
 
 
 if __name__ == "__main__":

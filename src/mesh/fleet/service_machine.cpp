@@ -38,9 +38,9 @@ Result<std::string> machine_with_service(const Availability& now, const std::str
   // The lowest wins. A dump of a stateful service's empty folder would look like a success.
   const auto rank = [deployed](const KnownCopy& copy) {
     using enum KnownCopy::State;
-    return std::tuple(deployed->is_stateful && !copy.has_data, copy.state == off,
-                      copy.state == silent || copy.state == unheard, copy.state != ready, !copy.has_data,
-                      !copy.serves(), copy.node);
+    return std::tuple(deployed->is_stateful && !copy.has_data, deployed->is_stateful && !copy.awaits_data,
+                      copy.state == off, copy.state == silent || copy.state == unheard, copy.state != ready,
+                      !copy.has_data, !copy.serves(), copy.node);
   };
   const KnownCopy& best = *std::ranges::min_element(copies, {}, rank);
   if (!best.awaits_data) return best.node;

@@ -31,6 +31,7 @@ TEST(ServiceMachine, a_stateful_service_is_entered_where_its_data_is_even_if_tha
 TEST(ServiceMachine, a_copy_that_awaits_its_data_is_never_chosen) {
   const KnownCopy empty{.node = "a", .state = KnownCopy::State::unready, .awaits_data = true};
   EXPECT_EQ(chosen_machine({empty}, true), "in (--in): the data of shop is missing on a");
+  EXPECT_EQ(chosen_machine({empty, {"b"}}, true), "in (--in): the data of shop is missing on a");
   EXPECT_EQ(chosen_machine({empty, {.node = "b", .has_data = true}}, true), "b");
 }
 
