@@ -88,7 +88,7 @@ class ShellIn(unittest.TestCase):
         script = 'cat version; echo " $MODE $(cat "$DATA_DIR/users") ${ONLY_FOR_THE_NODE-unset} $(ulimit -n)"\n' \
                  'printf %s "$PASSWORD" | cmp - "$KEY_FILE" && echo ${#PASSWORD} $(stat -c %a "$KEY_FILE"); exit 3\n'
         done = self.cli("shell", "--in", "shop", stdin=script)
-        self.assertEqual((done.code, done.lines), (3, ["one production ann unset 300", f"{len(SECRET)} 600"]), done)
+        self.assertEqual((done.code, done.lines), (3, ["one production ann unset 300", f"{len(SECRET)} 400"]), done)
         self.assertIn(f"opening a shell on {self.node.id}", done.err)
 
     def test_secrets_are_masked_and_the_records_name_the_service(self):

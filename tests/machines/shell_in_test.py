@@ -77,7 +77,7 @@ class ShellIn(MachinesTest):
         self.assertRegex(account, "^p2ps-")
         self.assertEqual(shell.ask("echo $(id -un) $(tty -s && umask) $(ulimit -n) $MODE $(cat version $DATA_DIR/users)"),
                          f"{account} 0077 300 production oneann")
-        self.assertEqual(shell.ask('echo $PASSWORD $(cat "$KEY_FILE") $(stat -c %U:%a "$KEY_FILE")'), f"*** *** {account}:600")
+        self.assertEqual(shell.ask('echo $PASSWORD $(cat "$KEY_FILE") $(stat -c %U:%a "$KEY_FILE")'), f"*** *** {account}:400")
         self.assertEqual(shell.ask("ls /var/lib/p2p_admin &> /dev/null || echo hidden"), "hidden")
         unit, = self.tasks()
         shown = self.web.run(f"systemctl show '{unit}'").out
@@ -88,6 +88,12 @@ class ShellIn(MachinesTest):
         replayed = self.ctl.run(f"p2p_admin shell web-1 --replay {shell.id}").out
         self.assertIn(f"*** *** {account}", replayed)
         self.assertIn(f"--replay {shell.id} (in shop)", self.ctl.run("p2p_admin audit --action channel.shell").out)
+
+    def test_too_much_memory_kills_the_command_and_not_the_program(self):
+        program = self.web.run("p2p_admin services shop -o json").out
+        self.ctl.run("p2p_admin shell --in shop", code=137,
+                     stdin="python3 -c 'import time; held = b\"x\" * (260 << 20); time.sleep(100)'\n")
+        self.web.run(f"kill -0 {json.loads(program)['process']['pid']}")
 
     def test_it_outlives_an_update_the_nodes_and_the_removal_and_delays_a_purge(self):
         self.deploy("blog", {"service.toml": SHOP, "version": "one"})
@@ -108,7 +114,7 @@ class ShellIn(MachinesTest):
         self.web.run(f"{PURGE} {port} blog")
         self.assertEqual(self.web.run("ls /var/lib/p2p_admin-services /var/cache/p2p_admin-services | grep blog", code=1).out, "")
 
-    def test_it_cleans_up_while_the_node_is_down(self):
+    def test_its_unit_cleans_up_while_the_node_is_down(self):
         shell = Terminal(self, "shop")
         pid, file = shell.ask("echo $$ $KEY_FILE").split()
         self.web.run(f"test -s {file} && systemctl stop p2p-admin@worker")
@@ -125,7 +131,7 @@ class ShellIn(MachinesTest):
                          r"^/var/cache/p2p_admin-services/tiny@\d+/venv/.*/tiny-server\np2ps-")
 
     def test_a_service_under_the_nodes_account_gives_no_more_than_an_ordinary_shell(self):
-        self.deploy("plain", {"service.toml": 'isolation = "process"\n' + SHOP})
+        self.deploy("plain", {"service.toml": 'isolation = "process"\n' + SHOP.replace(", tasks = 77", "")})
         script = "id -un; grep NoNewPrivs /proc/self/status; touch /etc/entered 2> /dev/null || echo confined"
         self.assertEqual(self.inside("plain", script).split(), ["p2p_admin", "NoNewPrivs:", "1", "confined"])
         shell = Terminal(self, "plain")

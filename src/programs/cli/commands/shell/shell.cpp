@@ -2,6 +2,7 @@
 #include <cstdlib>
 
 #include "base/log/log_line.hpp"
+#include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/commands/shell/replay.hpp"
 #include "cli/commands/shell/shell_client.hpp"
 #include "cli/connection/as_user.hpp"
@@ -36,9 +37,15 @@ std::string local_term() {
   return term == nullptr || *term == '\0' ? "dumb" : term;
 }
 
+Error lacks_shell_in(const std::string& cause) {
+  return {Errc::unavailable, "--in: a node runs an earlier release, which lacks it (" + cause + ')',
+          Value{{"hint", "upgrade first with p2p_admin upgrade"}}};
+}
+
 Result<std::string> shell_node(const Invocation& args, CliContext& cli, P2PClient& client) {
   if (args.has("NODE")) return one_live_node(client, args.text("NODE"));
   const Result<std::string> chosen = ask_machine_with_service(client, args.text("in"));
+  if (!chosen && is_unknown_member(chosen.error())) return fail(lacks_shell_in(chosen.error().message()));
   if (!chosen) return fail(chosen.error());
   cli.terminal.note("opening a shell on " + escape_control(*chosen) + '\n');
   return one_live_node(client, *chosen);
@@ -63,9 +70,7 @@ Result<int> run_shell(const Invocation& args, CliContext& cli, NodeSession& sess
   const Result<ChannelAccess> access = client.channel_access(*node);
   Result<Channel> channel = access ? open_channel(*access, to) : fail(access.error());
   if (!channel && args.has("in") && channel.error().code() == Errc::invalid_request)  // it lacks this kind
-    return fail(Errc::unavailable,
-                "--in: a node runs an earlier release, which lacks it: " + channel.error().message(),
-                Value{{"hint", "upgrade first with p2p_admin upgrade"}});
+    return fail(lacks_shell_in(channel.error().message()));
   if (!channel) return fail(channel.error());
   return ShellClient(cli, session, std::move(to), local_term()).run(*std::move(channel));
 }
