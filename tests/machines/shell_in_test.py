@@ -28,6 +28,7 @@ class Terminal:
         self.process = case.ctl.start(f"TERM=xterm exec script -qefc 'p2p_admin shell --in {service}' {self.screen}",
                                       stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
         case.addCleanup(self.process.stdin.close)
+        case.addCleanup(self.process.wait)
         case.addCleanup(self.process.kill)
         self.id = self.wait_for(r"shell (\w+); its output is recorded")[1]
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <csignal>
 #include <filesystem>
 #include <utility>
 #include <vector>
@@ -30,8 +31,35 @@ std::vector<std::int64_t> numbers_in(std::string_view text) {
   return numbers;
 }
 
+/// In a unit with ProtectProc, /proc omits a process that is not dumpable, such as a task, even for its own account.
+bool is_hidden_process(std::int64_t pid) {
+  return ::access(("/proc/" + std::to_string(pid)).c_str(), F_OK) != 0 &&
+         ::kill(static_cast<pid_t>(pid), 0) == 0;
+}
+
+/// Reads all of /proc, which in such a unit has only the processes of its account.
+std::vector<std::int64_t> children_of_hidden(std::int64_t parent) {
+  std::vector<std::int64_t> children;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it("/proc", error), end; !error && it != end;
+       it.increment(error)) {
+    const std::vector<std::int64_t> pid = numbers_in(it->path().filename().native());
+    if (pid.empty()) continue;
+    const std::string stat = read_text(it->path().string() + "/stat");
+    const auto name_end = stat.rfind(')');
+    if (name_end == stat.npos || name_end + 4 > stat.size()) continue;
+    const std::vector<std::int64_t> fields = numbers_in(std::string_view(stat).substr(name_end + 4));
+    if (!fields.empty() && fields.front() == parent) children.push_back(pid.front());
+  }
+  return children;
+}
+
 void add(std::int64_t pid, GroupUsage& usage) {
   const std::string stat = read_text("/proc/" + std::to_string(pid) + "/stat");
+  if (stat.empty() && usage.processes < most_processes && is_hidden_process(pid)) {
+    ++usage.processes;
+    for (const std::int64_t child : children_of_hidden(pid)) add(child, usage);
+  }
   const auto name_end = stat.rfind(')');  // the process name may contain any character
   if (name_end == stat.npos || name_end + 4 > stat.size() || usage.processes >= most_processes) return;
   constexpr int first = 4;  // number of the first field after name and state
@@ -56,7 +84,7 @@ std::vector<std::int64_t> children_of(std::int64_t pid) {
   for (std::filesystem::directory_iterator it(tasks, error), end; !error && it != end; it.increment(error))
     for (const std::int64_t child : numbers_in(read_text(it->path().string() + "/children")))
       children.push_back(child);
-  return children;
+  return error && is_hidden_process(pid) ? children_of_hidden(pid) : children;
 }
 
 GroupUsage read_group_usage(pid_t leader) {
