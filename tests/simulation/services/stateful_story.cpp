@@ -114,6 +114,7 @@ class StatefulStory {
     world_.last_lease_holder = home().id;  // Faults aims at that machine
     deployer_.update();
     settle("the first update does not settle");
+    pass(15s);  // until the cluster is calm, so that the drain must announce its outage
     drains_.start(home());
     pass(20s);
   }
