@@ -27,7 +27,7 @@ class LeftData(MachinesTest):
         self.assertNotIn("ledger: its data", said)
         wait_for("the move in status", lambda: f"left on {web.name}" in ctl.run("p2p_admin status").out)
 
-        web.run("systemctl stop p2p-admin 'p2p-admin-service-*'")
+        web.run("systemctl stop p2p-admin@worker 'p2p-admin-service-*'")
         web.run(f"rm -r {DATA.format('ledger')}")
         web.reboot()
         wait_for("the loss in status", lambda: "ledger has started without its data" in ctl.run("p2p_admin status").out)

@@ -41,9 +41,12 @@ bool is_deployed_elsewhere(const Deployment& before, const Deployment& after, co
   };
   if (std::ranges::count(rollout.removes, node) == 0 && !is_named(node) && !before.package.empty())
     return false;
-  return before.package.empty() || std::ranges::any_of(rollout.nodes, [&](const RolloutNode& part) {
-           return !is_named(part.id) && part.before.empty();
-         });
+  // A machine keeps the package for some seconds after its copy has left.
+  const auto is_added = [&](const RolloutNode& part) {
+    return !is_named(part.id) &&
+           (part.before.empty() || before.copies || std::ranges::count(before.rollout.removes, part.id) > 0);
+  };
+  return before.package.empty() || std::ranges::any_of(rollout.nodes, is_added);
 }
 
 }  // namespace

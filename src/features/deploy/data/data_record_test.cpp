@@ -176,6 +176,15 @@ TEST_F(DataRecord, a_deployment_elsewhere_leaves_data_behind_unless_it_is_rolled
   EXPECT_THAT(db().data_left_on, IsEmpty());
 }
 
+TEST_F(DataRecord, a_deployment_to_a_machine_that_is_still_removing_the_service_leaves_data_behind) {
+  deploy({"b"});
+  deploy({"a"});
+  tell('a', DataNews::found);
+  node('b').reports["db"].package = db().package;
+  deploy({"b"});
+  EXPECT_THAT(missed().left_on, ElementsAre("a"));
+}
+
 TEST_F(DataRecord, data_is_remembered_after_a_removal_and_after_its_machine_is_forgotten) {
   deploy({"b", "c"});
   tell('b', DataNews::found);
