@@ -110,7 +110,7 @@ class ServiceBackup(HubCase):
         self.assertEqual((self.data / "keys").readlink(), self.db1.state)
         self.assertRegex(said, "keys: it is a link to .* outside")
         for verb in ("backup", "restore"):
-            self.assertRegex(self.ctl.run("audit", "--node", "db1", "--action", f"service.{verb}"), rf"service.{verb} +db .*ok")
+            self.assertRegex(self.ctl.run("audit", "--node", "db1", "--action", f"service.{verb}"), rf"ok +service.{verb} db")
 
     def test_nothing_starts_the_copy_during_a_backup_and_it_returns_without_the_client(self):
         with self.stalled_backup() as client:

@@ -74,6 +74,8 @@ class ArchiveSession {
     const Result<Value> stopped = ask_node(Value{{"op", "stop"}});
     if (!stopped) return fail(stopped.error());
     if (const Value& warning = (*stopped)["warning"]; warning.is_string()) warn(warning.as_string());
+    // The wait may have been long. A restore whose user has given up meanwhile must not replace anything.
+    if (auto received = client.try_receive(); !received) return fail(received.error());
     return {};
   }
 

@@ -55,7 +55,7 @@ class DataArchiveFeature final : public Feature {
       return service;
     if (const ServiceSlot* const slot = node_.services.find(service)) return slot->folder;
     return fail(Errc::service_not_found,
-                node_.peers.self() + " has no service " + service + "; see `p2p_admin services`");
+                service + ": this machine has no such service; see `p2p_admin services`");
   }
 
   void open(bool is_restore, const ChannelRequest& request, SocketDone done) {

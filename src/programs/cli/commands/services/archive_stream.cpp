@@ -10,9 +10,8 @@
 #include "base/files/file_io.hpp"
 #include "base/interrupted.hpp"
 #include "base/log/log_line.hpp"
-#include "base/time/units.hpp"
 #include "cli/connection/interruptible.hpp"
-#include "model/value_text.hpp"
+#include "cli/output/cells.hpp"
 
 namespace p2p {
 namespace {
@@ -71,7 +70,9 @@ void ArchiveStream::count(std::size_t bytes) {
   const Instant now = cli_.clock.now();
   if (now - shown_at_ < archive_progress_interval) return;
   shown_at_ = now;
-  show_progress(size_text(bytes_) + (expected_bytes_ > bytes_ ? " of " + size_text(expected_bytes_) : ""));
+  const std::string total =
+      expected_bytes_ > bytes_ ? " of " + text_of_bytes(static_cast<double>(expected_bytes_)) : "";
+  show_progress(text_of_bytes(static_cast<double>(bytes_)) + total);
 }
 
 Result<void> ArchiveStream::take(const ChannelFrame& frame) {

@@ -7,7 +7,6 @@
 
 #include "base/files/file_io.hpp"
 #include "base/log/log_line.hpp"
-#include "base/time/units.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/services/archive_stream.hpp"
 #include "cli/connection/channel_watch.hpp"
@@ -123,7 +122,7 @@ std::string archive_totals_text(const Value& done) {
   const std::int64_t bytes = done["bytes"].kind() == Value::Kind::integer ? done["bytes"].as_int() : 0;
   return fmt::format("{} {}, {}", cell_text(done["entries"]),
                      done["entries"] == Value(1) ? "entry" : "entries",
-                     size_text(static_cast<std::uint64_t>(bytes)));
+                     text_of_bytes(static_cast<double>(bytes)));
 }
 
 std::string copy_state_text(const Value& done) {
