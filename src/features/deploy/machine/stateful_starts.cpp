@@ -49,10 +49,12 @@ void StatefulStarts::tick() {
 
 void StatefulStarts::admit(const std::string& folder, Instant until, const LiveService::Admitted& done) {
   table_.refresh();
-  // The cluster has no record of a manual copy. A deployed one may start before the keeper has learned of its installation.
+  // The cluster has no record of a manual copy. The keeper alone cannot tell one: a deployed copy may start before it has learned
+  // of the installation, and may be retried just after the removal.
   const Deployment* const deployment = table_.snapshot().find(folder);
-  const bool had_data = deployment != nullptr && deployment->had_data_on(node_.facts.node_id);
-  if (!had_data && !keeper_.has_installed(folder)) return done({});
+  const bool is_in_table =
+      deployment != nullptr && (deployment->is_stateful() || deployment->had_data_on(node_.facts.node_id));
+  if (!is_in_table && !keeper_.has_installed(folder)) return done({});
   ask_for_version();
   const Obstacle obstacle = obstacle_by_table(folder);
   if (obstacle == Obstacle::empty) return look_for_data(folder, done);
