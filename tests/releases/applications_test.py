@@ -1,0 +1,106 @@
+"""What applications with data need is refused, before anything changes, in a cluster with release 1.4.0. Run it like mixed_test.py."""
+
+import tarfile
+import unittest
+
+from mixed_cluster import OLD, check_programs, put
+from testbed.local.programs import program_files
+from testbed.network.machines import PROGRAM as NEW
+from testbed.network.machines import Machines, NetworkCase
+from testbed.wire import until
+
+PROGRAM = 'port = "auto"\nlinger = "0s"\n'
+UPGRADE = r"(?i)upgrade|earlier release|older"
+
+
+def setUpModule():
+    check_programs()
+
+
+class Applications(NetworkCase):
+    def start(self, coordinator_program, worker_program):
+        net = self.enterContext(Machines("ctl", "web"))
+        self.ctl, self.web = net.all.values()
+        for machine in net.all.values():
+            machine.env |= {"P2P_GOSSIP_PROBE_INTERVAL": "500ms", "P2P_GOSSIP_PROBE_TIMEOUT": "300ms"}
+        self.ctl.program, self.web.program = coordinator_program, worker_program
+        self.ctl.start("coordinator", "--listen", "0.0.0.0", "--node-id", "ctl")
+        self.web.joins(self.ctl)
+        self.ctl.wait_nodes("ctl", "web")
+        self.ctl.program = NEW  # from now on, only its command line
+        self.mark = self.web.home / "ran"
+        deployed = self.deploy(program_files(PROGRAM))
+        self.assertEqual(deployed.returncode, 0, deployed)
+        self.installed = self.settings()
+
+    def deploy(self, files, *options):
+        return self.ctl.ran("deploy", put(self.ctl, "shop", files), "--node", "web", "--healthy-for", "0s", "--yes", *options)
+
+    def settings(self):
+        return (self.web.home / "services/shop/service.toml").read_text()
+
+    def package(self):
+        return self.ctl.json("deploy", "ls", "shop")["package"]
+
+    def assert_refused(self, ran):
+        self.assertNotEqual(ran.returncode, 0, ran)
+        self.assertRegex(ran.stderr, UPGRADE)
+
+    def assert_new_keys_are_refused(self):
+        package = self.package()
+        for files in (program_files(PROGRAM, top="stateful = true"),
+                      program_files(PROGRAM + f'release = ["touch", "{self.mark}"]')):
+            with self.subTest(settings=files["service.toml"]):
+                self.assert_refused(self.deploy(files))
+                self.assertEqual((self.package(), self.settings()), (package, self.installed))
+        self.assertFalse(self.mark.exists())
+
+    def assert_commands_are_refused(self):
+        self.assert_refused(self.ctl.ran("run", "--in", "shop", "--", "touch", self.mark))
+        self.assertFalse(self.mark.exists())
+
+    def assert_backups_are_refused(self):
+        archive = self.ctl.home / "shop.tar"
+        self.assert_refused(self.ctl.ran("service", "backup", "shop", archive, "--yes"))
+        self.assertFalse(archive.exists())
+        with tarfile.open(archive, "w") as tar:
+            tar.addfile(tarfile.TarInfo("rows"))
+        self.assert_refused(self.ctl.ran("service", "restore", "shop", archive, "--yes"))
+
+    def assert_another_name_works(self):
+        files = program_files(PROGRAM) | {"worker.toml": self.installed + "# the worker\n"}
+        deployed = self.deploy(files, "--name", "worker", "--file", "worker.toml")
+        self.assertEqual(deployed.returncode, 0, deployed)
+        self.assertIn("# the worker", (self.web.home / "services/worker/service.toml").read_text())
+
+    def test_an_old_worker_gets_nothing_that_it_would_ignore(self):
+        self.start(NEW, OLD)
+        self.assert_new_keys_are_refused()
+        self.assert_commands_are_refused()
+        self.assert_backups_are_refused()
+        self.assert_another_name_works()
+
+    def test_an_old_coordinator_gets_nothing_that_it_would_ignore(self):
+        self.start(OLD, NEW)
+        self.assert_new_keys_are_refused()
+        self.assert_commands_are_refused()
+        self.assert_refused(self.ctl.ran("runbook", "set", "nightly", "--in", "shop", "--", "touch", self.mark))
+        self.assertEqual(self.ctl.json("runbook", "ls")["runbooks"], [])
+        self.assert_another_name_works()
+
+    def test_release_1_4_0_opens_a_table_that_knows_of_data(self):
+        self.start(NEW, NEW)
+        self.ctl.run("run", "--in", "shop", "--", "sh", "-c", 'touch "$DATA_DIR/rows"')
+        until(lambda: self.ctl.json("deploy", "ls", "shop").get("data_nodes") == ["web"], self.ctl.text, 90)
+        package = self.package()
+        self.ctl.stop()
+        self.ctl.program = OLD
+        self.ctl.start("coordinator")
+        self.ctl.wait_nodes("ctl", "web")
+        self.assertEqual(self.package(), package)
+        deployed = self.deploy(program_files(PROGRAM, version=2))
+        self.assertEqual(deployed.returncode, 0, deployed)
+
+
+if __name__ == "__main__":
+    unittest.main()
