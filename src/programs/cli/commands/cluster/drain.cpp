@@ -1,6 +1,7 @@
 // drain, resume, forget: operations on a node.
 #include <algorithm>
 #include <chrono>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -85,14 +86,28 @@ std::string drain_progress(const Value& row) {
   return text;
 }
 
+/// Prints each warning once, although every response of a drain repeats it.
+class DrainWarnings {
+ public:
+  void print_new(CliContext& cli, const Value& row) {
+    for (std::size_t i = 0; i < row["warnings"].size(); ++i)
+      if (const std::string text = cell_text(row["warnings"][i]); printed_.insert(text).second)
+        cli.terminal.err("warning: " + text + '\n');
+  }
+
+ private:
+  std::set<std::string> printed_;
+};
+
 /// Drains the node, and waits while its copies move. A resume ends the waiting request, and with it this loop.
 Result<Value> drain_and_move(const Invocation& args, CliContext& cli, NodeSession& session,
-                             std::chrono::milliseconds first_wait) {
+                             std::chrono::milliseconds first_wait, DrainWarnings& warnings) {
   P2PClient& client = session.client();
   const std::string name = args.text("NODE");
   Result<Value> row = client.post(drain_path(args, first_wait), Value::object());
   if (!row || !is_drain_unfinished(*row)) return row;
   for (std::string shown; row && is_drain_unfinished(*row);) {
+    warnings.print_new(cli, *row);
     if (const std::string progress = drain_progress(*row); std::exchange(shown, progress) != progress)
       cli.terminal.note(progress);
     if (!session.has_limit()) client.set_timeout(session.timeout());
@@ -111,7 +126,8 @@ Result<Value> drain_and_move(const Invocation& args, CliContext& cli, NodeSessio
 /// Drains the node once and then only polls its state, so that a node which is resumed or restarted meanwhile
 /// is not drained again. Only the node itself knows how many calls it runs: when another node is contacted,
 /// that one waits for the drain.
-Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSession& session) {
+Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSession& session,
+                             DrainWarnings& warnings) {
   const std::string name = args.text("NODE");
   P2PClient& client = session.client();
   constexpr std::chrono::milliseconds between_looks{200};
@@ -120,7 +136,7 @@ Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSessio
   if (!known) return known;
   const bool is_contacted_node = (*known)["self"] == Value(true);
   const auto wait = is_contacted_node ? std::chrono::milliseconds(0) : max_remote_wait(client);
-  Result<Value> row = drain_and_move(args, cli, session, wait);
+  Result<Value> row = drain_and_move(args, cli, session, wait, warnings);
   const Value first = row.value_or(Value());
   if (row && is_contacted_node && calls_of(*row) > 0)
     cli.terminal.note(calls_text(calls_of(*row)) + ", waiting\n");
@@ -145,18 +161,13 @@ Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSessio
   return row;
 }
 
-void print_drain_warnings(CliContext& cli, const Value& row) {
-  for (std::size_t i = 0; i < row["warnings"].size(); ++i)
-    cli.terminal.err("warning: " + cell_text(row["warnings"][i]) + '\n');
-}
-
 Result<int> preview_drain(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   const Result<Value> row = (*session)->client().post(drain_path(args, {}), Value::object());
   if (!row && is_too_old_for_dry_run(row.error())) return report_dry_run(cli, row);
   if (!row) return fail(with_node_hint((*session)->client(), args.text("NODE"), row.error()));
-  print_drain_warnings(cli, *row);
+  DrainWarnings().print_new(cli, *row);
   std::string text;
   for (const Value& loss : (*row)["service_losses"].as_array()) {
     if (loss["remaining"] != Value(0)) text += cell_text(loss["text"]) + '\n';
@@ -173,8 +184,9 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   P2PClient& client = (*session)->client();
   const std::string name = args.text("NODE");
-  const Result<Value> row =
-      args.has("wait") ? drain_and_wait(args, cli, **session) : drain_and_move(args, cli, **session, {});
+  DrainWarnings warnings;
+  const Result<Value> row = args.has("wait") ? drain_and_wait(args, cli, **session, warnings)
+                                             : drain_and_move(args, cli, **session, {}, warnings);
   if (!row && row.error().detail()["reason"] == Value("keep_available")) {
     cli.terminal.err("error: " + cell_text(row.error().message()) + '\n');
     return exit_partial;
@@ -191,7 +203,7 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
     cli.terminal.err(fmt::format(
         "warning: the copy of {} cannot move: {}; it gets no method calls until it moves or you resume {}\n",
         cell_text(copy["service"]), cell_text(copy["reason"]), name));
-  print_drain_warnings(cli, *row);
+  warnings.print_new(cli, *row);
   const bool has_failed_proxies = (*row)["proxies_failed"] == Value(true);
   if (has_failed_proxies)
     cli.terminal.err("error: a proxy still sends requests to " + cell_text(name) +
