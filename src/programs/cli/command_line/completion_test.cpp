@@ -33,7 +33,7 @@ TEST(Completion, offers_commands_first) {
 
 TEST(Completion, offers_subcommands) {
   EXPECT_EQ(completed({"context", ""}), "show add ls use rm validate");
-  EXPECT_EQ(completed({"service", "re"}), "reload restart");
+  EXPECT_EQ(completed({"service", "re"}), "reload restart restore");
   EXPECT_EQ(completed({"service", "reload", ""}), "hello system");
 }
 

@@ -62,7 +62,7 @@ constexpr Argument service_with_data{.name = "NAME",
 
 Command accept_loss_command() {
   return {.name = "accept-loss",
-          .purpose = "give up a service's data on a machine, so that a stateful copy starts empty",
+          .purpose = "give up the data that a service had on a machine",
           .run = &connected<accept_copy_loss>,
           .arguments = {service_with_data},
           .options = {{"--node", "NODE", "the machine whose data is given up"}, dry_run_option},
