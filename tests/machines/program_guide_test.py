@@ -6,13 +6,8 @@ import subprocess
 import unittest
 
 from testbed.systemd.machines import MachinesTest, wait_for
-from testbed.systemd.program_guide import EXAMPLES, PAGE, PROGRAMS, blocks
+from testbed.systemd.program_guide import EXAMPLES, PAGE, PROGRAMS, blocks, enter, steps
 from testbed.systemd.proxied import Requests
-
-# The only change to the commands: they do not watch each batch for some seconds.
-SHELL = """set -o pipefail; exec 2>&1; cd /root
-p2p_admin() { case $1 in deploy | var) set -- "$@" --healthy-for 0s ;; esac; command p2p_admin "$@"; }
-"""
 
 
 class Guide(MachinesTest):
@@ -27,23 +22,13 @@ class Guide(MachinesTest):
     def follow(self, text):
         for block in blocks("text", text):
             if block.startswith("$ "):
-                for step in re.split(r"(?m)^\$ ", block.replace("10.0.0.5", self.ctl.address))[1:]:
-                    self.enter(*step.split("\n", 1))
+                for _, command, shown in steps(block.replace("10.0.0.5", self.ctl.address)):
+                    enter(self.ctl, command, shown, may_lag=re.search("/orders/1| logs | endpoints ", command))
             elif block.startswith("server "):
                 self.ctl.put("/etc/nginx/sites-enabled/default", block)
             else:
                 for line in block.splitlines():
                     self.assertIn(line, (EXAMPLES / "shop_worker/worker.py").read_text())
-
-    def enter(self, command, shown):
-        pattern = ".*".join(r"\s+".join(map(re.escape, part.split())) for part in (shown or "...").split("..."))
-
-        def matches():
-            printed = self.ctl.run(SHELL + command).out
-            print(f"$ {command}\n{printed}", end="", flush=True)
-            return re.fullmatch(pattern, printed.strip(), re.DOTALL)
-        may_lag = re.search("/orders/1| logs | endpoints ", command)
-        self.assertTrue(wait_for(shown, matches, 30) if may_lag else matches(), shown)
 
     def test_the_shop_signs_every_order_through_a_good_and_a_bad_update(self):
         self.assertEqual(blocks("toml", PAGE), [(EXAMPLES / name / "service.toml").read_text() for name in PROGRAMS])
