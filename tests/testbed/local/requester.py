@@ -21,7 +21,8 @@ PAUSE = 0.03
 def request(url, method="POST", seconds=30):
     """The program's response, with "status" and "time" added. The status is 0 if there was no response."""
     parts = urllib.parse.urlsplit(url)
-    connection = http.client.HTTPConnection(parts.netloc, timeout=seconds)
+    connect = http.client.HTTPSConnection if parts.scheme == "https" else http.client.HTTPConnection
+    connection = connect(parts.netloc, timeout=seconds)
     try:
         connection.request(method, parts._replace(scheme="", netloc="").geturl())
         response = connection.getresponse()
