@@ -3,6 +3,7 @@
 import os
 import shutil
 import signal
+import time
 import unittest
 import warnings
 
@@ -27,6 +28,19 @@ note("start")
 print("migrating to", version, "with", os.environ["PASSWORD"], sys.argv[1:], flush=True)
 exec(pathlib.Path("script").read_text())
 note("end")
+"""
+# The build backend of an empty Python package. It keeps pip waiting until the file `go-pip` exists.
+SLOW_BACKEND = """import pathlib, time, zipfile
+def build_wheel(folder, *_, **__):
+    notes, name = pathlib.Path("NOTES"), "slow-1-py3-none-any.whl"
+    (notes / "pip").touch()
+    while not (notes / "go-pip").exists():
+        time.sleep(0.05)
+    with zipfile.ZipFile(f"{folder}/{name}", "w") as wheel:
+        wheel.writestr("slow-1.dist-info/METADATA", "Metadata-Version: 2.1\\nName: slow\\nVersion: 1\\n")
+        wheel.writestr("slow-1.dist-info/WHEEL", "Wheel-Version: 1.0\\nRoot-Is-Purelib: true\\nTag: py3-none-any\\n")
+        wheel.writestr("slow-1.dist-info/RECORD", "")
+    return name
 """
 
 
@@ -171,6 +185,45 @@ class ReleaseCommands(NetworkCase):
         self.assertEqual(self.runs(), ["start 1 web1", "end 1 web1", "start 2 web1", "start 3 web1", "start 4 web1",
                                        "start 5 web2", "end 5 web2"])
 
+    def test_a_suspended_task_is_killed_and_the_log_belongs_to_the_last_run(self):
+        web1 = self.workers[0]
+        self.write(1, "import signal\n"
+                      "task = pathlib.Path(f'/proc/{os.getppid()}')\n"
+                      "while b'--in-service' not in (task / 'cmdline').read_bytes():\n"
+                      "    task = task.with_name((task / 'stat').read_text().rsplit(')')[1].split()[1])\n"
+                      "time.sleep(1); os.kill(int(task.name), signal.SIGSTOP); wait()", timeout="5s")
+        self.addCleanup((self.notes / "go-1").touch)
+        self.deploy("--detach")
+        until(lambda: "and was killed" in self.ctl.ran("deploy", "ls").stdout, web1.text, 120)
+        until(lambda: not os.path.exists("/proc/" + (self.notes / "pids-1").read_text().split()[0]), web1.text)
+        log, = web1.state.glob("**/releases/shop.log")
+
+        (self.write(2) / "release.py").write_text("")
+        self.deploy()
+        self.assertFalse(log.exists())
+        self.write(3)
+        self.deploy()
+        self.assertIn("migrating to 3", log.read_text())
+        self.said("deploy", "rm", "shop", "--yes")
+        until(lambda: not log.exists(), web1.text)
+
+    def test_it_does_not_start_if_it_is_cancelled_while_pip_runs(self):
+        folder = self.write(1)
+        (folder / "requirements.txt").write_text("--no-index\n./slow\n")
+        (folder / "slow").mkdir()
+        (folder / "slow/pyproject.toml").write_text(
+            '[build-system]\nrequires = []\nbuild-backend = "backend"\nbackend-path = ["."]\n')
+        (folder / "slow/backend.py").write_text(SLOW_BACKEND.replace("NOTES", str(self.notes)))
+        self.addCleanup((self.notes / "go-pip").touch)
+        web1 = self.workers[0]
+        self.deploy("--detach")
+        until((self.notes / "pip").exists, web1.text, 120)
+        self.said("deploy", "rollback", "shop", "--yes", "--detach")
+        time.sleep(3)  # until web1 has the table
+        (self.notes / "go-pip").touch()
+        until(lambda: "stopped while its environment was being prepared" in web1.text(), web1.text, 60)
+        self.assertEqual(self.runs(), [])
+
     def test_it_does_not_fill_the_folder_of_a_stateful_copy_that_has_lost_its_data(self):
         def deploy(version, status):
             settings = self.write(version, "pathlib.Path(os.environ['DATA_DIR'], 'tables').touch()") / "service.toml"
@@ -187,6 +240,15 @@ class ReleaseCommands(NetworkCase):
         until(lambda: "had data" in self.ctl.ran("status").stdout, lambda: self.ctl.ran("status"), 60)
         self.assertIn("data on this machine is missing", deploy(2, 7))
         self.assertEqual(self.runs(), ["start 1 web1", "end 1 web1"])
+
+        # A version without `stateful` is refused. While the machine is off, nobody can know, so `status` reports the loss.
+        (self.ctl.home / "shop/service.toml").write_text(program_files('port = "auto"', version=3)["service.toml"])
+        self.assertIn("accept-loss shop --node web1", self.deploy(where=("--same-nodes",), status=1))
+        web1.stop()
+        self.ctl.wait_nodes("ctl", "web2")
+        self.ctl.ran("deploy", "shop", "--same-nodes", "--yes", "--detach")
+        web1.start("worker")
+        until(lambda: "data_lost" in self.ctl.ran("status", "-o", "json").stdout, lambda: self.ctl.ran("status"), 60)
 
     def test_it_is_not_skipped_silently_for_a_folder_or_a_package_that_no_plan_has_seen(self):
         web1, web2 = self.workers

@@ -215,6 +215,20 @@ class Rules(NetworkCase):
         self.assertEqual(json.loads(self.curl(self.token("deploy"), "/deployments/greeter"))["select"], {"nodes": ["web1"]})
         self.assertEqual(self.ran("deploy", "deploy", "rm", "greeter", "--yes").returncode, 0)
 
+    def test_she_deploys_one_folder_under_two_names_only_if_she_may_deploy_both(self):
+        for user, names in (("sam", ("till", "staging")), ("tom", ("theirs",))):
+            self.add_user(user)
+            for name in names:
+                self.allow(user, "deploy:" + name, "--node", "web1")
+        (self.laptop.home / "till").mkdir()
+        (self.laptop.home / "till/main.py").write_text(SERVICE + "# till\n")
+        words = ("deploy", "till", "--node", "web1", "--healthy-for", "0s", "--yes", "--name")
+        for name in ("staging", "till"):
+            done = self.ran("sam", *words, name)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.addCleanup(self.ctl.run, "deploy", "rm", name, "--yes")
+        self.assertIn("already deployed as another service", self.ran("tom", *words, "theirs").stderr)
+
     def test_her_copies_follow_the_selector_only_as_far_as_her_rule(self):
         self.add_user("cleo")
         rule = self.allow("cleo", "deploy:probe", "--node", "web1", "--node", "ctl")

@@ -50,7 +50,7 @@ slow(60 network.lost_connections)
 slow(40 apply.doubts network.outliving_calls)
 slow(110 network.program_failures)
 slow(130 network.unhealthy_restarts)
-slow(190 network.release)
+slow(300 network.release)
 slow(60 api.python_update)
 slow(30 network.recovered_programs)
 slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads

@@ -37,7 +37,10 @@ class ReleaseTasks {
   virtual void start(const Order& order, std::function<void(Result<void>)> done) = 0;
   /// Waits a few seconds if there is nothing new. not_found if the process is gone; other errors are transient.
   virtual void read(const std::string& id, std::uint64_t after, std::function<void(Result<Output>)> done) = 0;
+  /// While `start` is still preparing, this makes it fail without running the command.
   virtual void stop(const std::string& id) = 0;
+  /// Ends all of its processes without their help. `read` then finds it gone.
+  virtual void kill(const std::string& id, const std::string& service) = 0;
   /// The outcome has been saved, and will not be read again.
   virtual void dismiss(const std::string& id) = 0;
 

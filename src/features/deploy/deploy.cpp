@@ -17,6 +17,7 @@
 #include "deploy/placement/copy_scheduler.hpp"
 #include "deploy/placement/placement_lookup.hpp"
 #include "deploy/releases/local_releases.hpp"
+#include "deploy/releases/release_plan.hpp"
 #include "deploy/rollouts/rollout_events.hpp"
 #include "deploy/rollouts/rollout_runner.hpp"
 #include "deploy/routes/deployment_reader.hpp"
@@ -335,7 +336,7 @@ class DeployFeature final : public Feature {
     hooks.also_needed = [this] { return needed_packages(table_.snapshot()); };
     hooks.is_unread = [this](const std::string& service, const std::string& package) {
       const Deployment* const deployment = table_.snapshot().find(service);
-      return deployment != nullptr && !deployment->programs.contains(package) &&
+      return deployment != nullptr && may_lack_release(*deployment, package) &&
              std::ranges::count(deployment->live_packages(), package) > 0;
     };
     return hooks;

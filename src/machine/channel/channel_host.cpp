@@ -31,8 +31,12 @@ struct RelayThread {
 
 }  // namespace
 
-ChannelHost::ChannelHost(Executor& loop, std::string program, StartInService start_in_service)
-    : loop_(loop), program_(std::move(program)), start_in_service_(std::move(start_in_service)) {}
+ChannelHost::ChannelHost(Executor& loop, std::string program, StartInService start_in_service,
+                         KillInService kill_in_service)
+    : loop_(loop),
+      program_(std::move(program)),
+      start_in_service_(std::move(start_in_service)),
+      kill_in_service_(std::move(kill_in_service)) {}
 
 const ChannelKind* ChannelHost::find(std::string_view kind) const {
   const auto found = std::ranges::find(kinds_, kind, &ChannelKind::name);
@@ -60,6 +64,9 @@ void ChannelHost::start_service_task(TaskRequest request, SocketDone done) {
                   request = std::move(request), done = std::move(done)](const Result<void>& result) mutable {
     if (alive.expired()) return;
     if (!result) return done(fail(result.error()));
+    // The task does nothing before it is greeted, and ends when its socket is closed.
+    if (request.service->is_cancelled && request.service->is_cancelled())
+      return done(fail(Errc::unavailable, "it was stopped while its environment was being prepared"));
     launch([socket = std::move(socket),
             request = std::move(request)]() mutable { return greet_task(std::move(socket), request); },
            std::move(done));

@@ -11,6 +11,7 @@
 // Lifetime: a Relay must not outlive the loop. Tasks continue when the node stops.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -40,6 +41,10 @@ struct TaskService {
   /// The task gets only the account and DATA_DIR, so the service's files and variables may be missing or broken. Where there
   /// is no data yet, service.toml decides the account if it can be read; otherwise `isolation = "auto"` is assumed.
   bool needs_only_data = false;
+  /// Lets ChannelHost::kill_task find it, also after a restart of the node. Two tasks never have the same one; 0: none.
+  std::uint32_t number = 0;
+  /// Is asked when the slow part of the start is over. If it returns true, the start fails.
+  std::function<bool()> is_cancelled{};
 };
 
 struct TaskRequest {
@@ -85,9 +90,11 @@ class ChannelHost {
   using StartInService =
       std::function<void(const TaskService& service, std::vector<std::string> command, UniqueFd input,
                          std::move_only_function<void(Result<void>)> started)>;
+  using KillInService = std::function<void(const TaskService& service)>;
 
   /// `program`: the path of p2p_admin, with p2p_as_root beside it.
-  ChannelHost(Executor& loop, std::string program, StartInService start_in_service = {});
+  ChannelHost(Executor& loop, std::string program, StartInService start_in_service = {},
+              KillInService kill_in_service = {});
   ChannelHost(const ChannelHost&) = delete;
   ChannelHost& operator=(const ChannelHost&) = delete;
   ~ChannelHost() = default;
@@ -100,6 +107,11 @@ class ChannelHost {
   /// function has not run. forbidden says how to enable the root socket. In a service's environment, the start can take
   /// minutes if Python packages must be installed, and service_not_found says that this machine does not have the service.
   void start_task(TaskRequest request, SocketDone done);
+
+  /// Kills all processes of the task with this `name` and `number`, if it exists.
+  void kill_task(const TaskService& service) const {
+    if (kill_in_service_) kill_in_service_(service);
+  }
 
   /// Closes both sockets when it is destroyed; `on_end` then does not run.
   using Relay = std::shared_ptr<const void>;
@@ -118,6 +130,7 @@ class ChannelHost {
   Executor& loop_;
   const std::string program_;
   const StartInService start_in_service_;
+  const KillInService kill_in_service_;
   std::vector<ChannelKind> kinds_;
   std::deque<std::pair<Launch, SocketDone>> waiting_;
   int launching_ = 0;

@@ -1,14 +1,18 @@
 #include "host/task_runner.hpp"
 
 #include <array>
+#include <csignal>
+#include <filesystem>
 
 #include <sys/mman.h>
 #include <sys/socket.h>
 
 #include "base/files/file_io.hpp"
+#include "base/files/read_text.hpp"
 #include "base/json/json.hpp"
 #include "base/secrets/random.hpp"
 #include "framework/program_times.hpp"
+#include "host/group_usage.hpp"
 #include "host/launcher_client.hpp"
 #include "host/runner_message.hpp"
 #include "host/service_unit.hpp"
@@ -66,14 +70,15 @@ class TaskStart : public std::enable_shared_from_this<TaskStart> {
     const auto narrow = [](std::int64_t value) {
       return static_cast<std::uint32_t>(std::clamp<std::int64_t>(value, 0, UINT32_MAX));
     };
-    const launcher::Request unit{.verb = launcher::Verb::start,
-                                 .port = port,
-                                 .service = order_.service,
-                                 .slot = static_cast<std::uint32_t>(SystemRandom().next()),
-                                 .memory_mib = narrow(order_.limits.memory_mib),
-                                 .cpu_percent = narrow(order_.limits.cpu_percent),
-                                 .tasks = narrow(order_.limits.tasks),
-                                 .is_task = true};
+    const launcher::Request unit{
+        .verb = launcher::Verb::start,
+        .port = port,
+        .service = order_.service,
+        .slot = order_.number != 0 ? order_.number : static_cast<std::uint32_t>(SystemRandom().next()),
+        .memory_mib = narrow(order_.limits.memory_mib),
+        .cpu_percent = narrow(order_.limits.cpu_percent),
+        .tasks = narrow(order_.limits.tasks),
+        .is_task = true};
     Result<UniqueFd> listener = listen_for_runner(launcher::names_of(unit).runner_socket);
     if (!listener) return finish(fail(listener.error()));
     socket_ = *std::move(listener);
@@ -191,6 +196,29 @@ void start_task_in_unit(Loop& loop, std::uint16_t port, TaskOrder order, TaskSta
 
 void start_shared_task(Loop& loop, const SharedTaskPlace& place, TaskOrder order, TaskStarted started) {
   std::make_shared<TaskStart>(loop, std::move(order), std::move(started))->begin_shared(place);
+}
+
+void kill_task_in_unit(std::uint16_t port, const std::string& service, std::uint32_t number) {
+  const launcher::Request unit{
+      .verb = launcher::Verb::stop, .port = port, .service = service, .slot = number, .is_task = true};
+  if (unit_exists(unit)) tell_launcher(unit);
+}
+
+void kill_shared_task(const std::string& folder) {
+  constexpr std::size_t max_command_line = 16 << 10;
+  const std::string arguments = std::string("--task") + '\0' + folder + '\0';
+  std::error_code error;
+  for (std::filesystem::directory_iterator each("/proc", error), end; !error && each != end;
+       each.increment(error)) {
+    const std::string name = each->path().filename();
+    if (name.find_first_not_of("0123456789") != std::string::npos ||
+        !read_text(each->path() / "cmdline", max_command_line).ends_with(arguments))
+      continue;
+    const pid_t runner = std::stoi(name);
+    // When the task has ended, the runner kills what remains.
+    for (const std::int64_t child : children_of(runner)) ::kill(static_cast<pid_t>(child), SIGKILL);
+    ::kill(runner, SIGCONT);
+  }
 }
 
 }  // namespace p2p

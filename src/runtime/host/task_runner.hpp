@@ -23,7 +23,8 @@ struct TaskOrder {
   std::vector<AccountSpec::Archive> archives{};  ///< none, or the service's folder
   std::string directory{};  ///< the working folder if there is no archive; empty: the runner's own
   ProcessSettings::Limits limits{};
-  UniqueFd channel{};  ///< the task's stdin
+  UniqueFd channel{};        ///< the task's stdin
+  std::uint32_t number = 0;  ///< names its unit, for `kill_task_in_unit`; 0: a random one
 };
 
 /// For a service that shares the node's account.
@@ -40,5 +41,10 @@ using TaskStarted = std::move_only_function<void(Result<void>)>;
 /// `port`: of the node.
 void start_task_in_unit(Loop& loop, std::uint16_t port, TaskOrder order, TaskStarted started);
 void start_shared_task(Loop& loop, const SharedTaskPlace& place, TaskOrder order, TaskStarted started);
+
+/// Does nothing if there is no such unit.
+void kill_task_in_unit(std::uint16_t port, const std::string& service, std::uint32_t number);
+/// Kills the processes of the runner that has this SharedTaskPlace::folder, which then cleans up and exits. Any thread.
+void kill_shared_task(const std::string& folder);
 
 }  // namespace p2p

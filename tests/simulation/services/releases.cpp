@@ -80,6 +80,13 @@ void ScriptedReleases::stop(const std::string& id) {
   command->ends_at = std::min<Instant>(command->ends_at, world_.now() + 5s);
 }
 
+void ScriptedReleases::kill(const std::string& id, const std::string& /*service*/) {
+  ReleaseCommand* const command = find(id);
+  if (command == nullptr) return;
+  if (command->state == CommandState::running) command->state = CommandState::failed;
+  command->is_gone = true;
+}
+
 void ScriptedReleases::dismiss(const std::string& id) {
   if (ReleaseCommand* const command = find(id)) command->is_gone = true;
 }

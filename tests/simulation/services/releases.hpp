@@ -15,6 +15,7 @@ class ScriptedReleases final : public ReleaseTasks {
   void start(const Order& order, std::function<void(Result<void>)> done) override;
   void read(const std::string& id, std::uint64_t after, std::function<void(Result<Output>)> done) override;
   void stop(const std::string& id) override;
+  void kill(const std::string& id, const std::string& service) override;
   void dismiss(const std::string& id) override;
 
  private:

@@ -112,7 +112,7 @@ export function DeploymentPage({ service }: { service: string }) {
 }
 
 function Shown({ deployment, reload }: { deployment: Deployment; reload: () => void }) {
-  const { service, rollout, by, copies } = deployment;
+  const { service, rollout, release, by, copies } = deployment;
   const version = shortHash(deployment.package);
   const at = dateAndTime(deployment.at);
   const select = selectionText(copies?.select ?? deployment.select);
@@ -144,6 +144,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
       {rollout.stalled && <p class="note bad lines"><Sentence text={rollout.stalled} /></p>}
       {refusal !== null && <ProblemBox error={refusal} />}
       {rollout.error && <p class="note bad lines"><Sentence text={rollout.error} /></p>}
+      {release?.output && release.status !== 'done' && <pre>{release.output}</pre>}
       {(deployment.package !== null || isRolling(deployment)) && (
         <div class="row">
           <ActButton needs="admin" byRule={mayChange} disabled={!deployment.can_roll_back} onClick={goBack}>{repairTitle('rollback')}</ActButton>

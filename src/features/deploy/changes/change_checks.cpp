@@ -26,6 +26,23 @@ std::optional<std::string> late_replacement_warning(const Deployment& planned) {
       lease_length(*planned.copies->failover) / second);
 }
 
+/// Refuses a key of service.toml that a possible writer or a node of the rollout does not know.
+Result<void> check_key_is_known(const ClusterContext& self, const Deployment& next, const FleetNodes& nodes,
+                                std::string_view key, int level) {
+  for (const FleetNode& node : nodes) {
+    const bool may_write = self.leadership.is_networked()
+                               ? std::ranges::count(self.leadership.coordinators(), node.id) > 0
+                               : !node.is_off;
+    if (node.row.level() < level && (may_write || next.rollout.find(node.id) != nullptr))
+      return fail(
+          Error(Errc::conflict,
+                fmt::format("service.toml: p2p_admin on {} is too old for '{}'; nothing was changed", node.id,
+                            key))
+              .with("hint", "upgrade all coordinators and the selected nodes; in local mode, all nodes"));
+  }
+  return {};
+}
+
 }  // namespace
 
 /// In local mode any node may write the table, and one of protocol level 1 would drop the canaries from it.
@@ -56,36 +73,17 @@ Result<void> check_program(const ClusterContext& self, const DeploymentTable& ta
   if (!next.programs.contains(next.rollout.package) || next.rollout.is_rolling_back) return {};
   // An older writer would also begin the rollout without its release command.
   const bool has_release = !next.programs.at(next.rollout.package).release.empty();
-  const int level = has_release ? release_command_level : programs_level;
-  for (const FleetNode& node : nodes) {
-    const bool may_write = self.leadership.is_networked()
-                               ? std::ranges::count(self.leadership.coordinators(), node.id) > 0
-                               : !node.is_off;
-    if (node.row.level() < level && (may_write || next.rollout.find(node.id) != nullptr))
-      return fail(
-          Error(Errc::conflict,
-                fmt::format("service.toml: p2p_admin on {} is too old for '{}'; nothing was changed", node.id,
-                            has_release ? "program.release" : "program"))
-              .with("hint", "upgrade all coordinators and the selected nodes; in local mode, all nodes"));
-  }
-  return check_relay_is_free(next, table);
+  const Result<void> known =
+      has_release ? check_key_is_known(self, next, nodes, "program.release", release_command_level)
+                  : check_key_is_known(self, next, nodes, "program", programs_level);
+  return known ? check_relay_is_free(next, table) : known;
 }
 
 Result<void> check_stateful_survives(const ClusterContext& self, const Deployment& next,
                                      const FleetNodes& nodes) {
   if (std::ranges::count(next.stateful_packages, next.rollout.package) == 0 || next.rollout.is_rolling_back)
     return {};
-  for (const FleetNode& node : nodes) {
-    const bool may_write = self.leadership.is_networked()
-                               ? std::ranges::count(self.leadership.coordinators(), node.id) > 0
-                               : !node.is_off;
-    if (node.row.level() < stateful_level && (may_write || next.rollout.find(node.id) != nullptr))
-      return fail(
-          Error(Errc::conflict,
-                "service.toml: p2p_admin on " + node.id + " is too old for 'stateful'; nothing was changed")
-              .with("hint", "upgrade all coordinators and the selected nodes; in local mode, all nodes"));
-  }
-  return {};
+  return check_key_is_known(self, next, nodes, "stateful", stateful_level);
 }
 
 /// An older writer would grant longer leases than its successor waits for.

@@ -121,6 +121,7 @@ Result<DeploymentPage> CopyChanges::apply(const std::string& service, bool is_dr
     if (!planned) return fail(planned.error());
     differences = {};
     compare_copies(*current, planned->next, differences);
+    stamp_moves(*current, planned->next, node_.clock.wall());
     warnings = std::move(planned->warnings);
     *current = std::move(planned->next);
     return {};

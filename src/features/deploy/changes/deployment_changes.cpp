@@ -74,11 +74,22 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
   if (auto allowed = node_.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   if (auto readable = table_.snapshot().check_readable(wanted.service); !readable)
     return done(fail(readable.error()));
+  const auto may_deploy = [&](const Deployment& other) {
+    const std::vector<std::string> its_nodes = affected_nodes(
+        &other, {.service = other.service, .package = {}, .rollout = {.status = RolloutStatus::done}},
+        fleet_.nodes());
+    return node_.peers.rights()
+        .admit(std::make_shared<const Caller>(by), {.action = Action::deploy, .object = other.service},
+               its_nodes)
+        .has_value();
+  };
   if (by.role != Role::admin &&
-      is_package_of_other_service(table_.snapshot(), wanted.service, wanted.package))
-    return done(fail(Errc::forbidden,
-                     "package: the same files were already deployed as another service, so deploying them "
-                     "under this name requires the admin role; ask an administrator to deploy them"));
+      is_package_of_other_service(table_.snapshot(), wanted.service, wanted.package, may_deploy))
+    return done(
+        fail(Errc::forbidden,
+             "package: the same files were already deployed as another service, so deploying them "
+             "under this name requires the admin role, or the right to deploy that service too; ask an "
+             "administrator to deploy them"));
   auto start = [this, request = wanted, if_match, by,
                 done = std::move(done)](const Result<void>& secured) mutable {
     if (!secured) return done(fail(secured.error()));
@@ -301,7 +312,7 @@ std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& nex
   const Deployment* const current = table_.snapshot().find(next.service);
   std::vector<std::string> all;
   if (auto disabled = disabled_copies_warning(next, nodes)) all.push_back(*std::move(disabled));
-  if (auto waiting = release_warning(next, nodes)) all.push_back(*std::move(waiting));
+  std::ranges::move(release_warnings(next, nodes), std::back_inserter(all));
   if (auto data = removed_data_warning(current, next, nodes)) all.push_back(*std::move(data));
   std::ranges::move(stateful_warnings(next), std::back_inserter(all));
   if (auto gap = gap_warning(current, next, claimed)) all.push_back(*std::move(gap));

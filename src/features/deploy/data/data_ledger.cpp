@@ -60,7 +60,7 @@ void DataLedger::tell_writer() {
   if (writer == nullptr || writer->is_self || writer->level() < data_reports_level) return;
   Value services = Value::object();
   for (const auto& [service, what] : news)
-    services.set(service, data_news_names.at(std::to_underlying(what)));
+    services.set(service, data_news_names.at(static_cast<std::size_t>(what)));
   told_ = std::move(news);
   told_at_ = now;
   // The table shows whether it has arrived.

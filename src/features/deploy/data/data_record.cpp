@@ -17,8 +17,9 @@ bool is_data_news(const Deployment& deployment, const NodeRow& node, DataNews ne
   if (news == DataNews::found) return is_placed && !deployment.had_data_on(node.id);
   if (!deployment.had_data_on(node.id) || std::ranges::count(deployment.data_lost_on, node.id) > 0)
     return false;
-  // A stateful copy does not start on an empty folder, for as long as its entry stays.
-  if (is_placed && deployment.is_stateful()) return false;
+  // A stateful copy does not start on an empty folder, for as long as its entry stays. But a version without that
+  // setting may have, and only its node knows that.
+  if (is_placed && deployment.is_stateful()) return news == DataNews::lost;
   return is_placed || news == DataNews::emptied;
 }
 
@@ -51,8 +52,20 @@ bool is_deployed_elsewhere(const Deployment& before, const Deployment& after, co
 
 }  // namespace
 
+bool is_stateful_on(const Deployment& deployment, const std::string& node) {
+  const auto is_stateful = [&](const auto& placed) {
+    const auto canary = placed.canaries.find(node);
+    const std::string& package = canary != placed.canaries.end() ? canary->second : placed.package;
+    return std::ranges::count(deployment.stateful_packages, package) > 0;
+  };
+  const bool is_unchanged = deployment.before && !deployment.rollout.has_reached(node);
+  return is_unchanged ? is_stateful(*deployment.before) : is_stateful(deployment);
+}
+
 std::optional<DataNews> data_news(const Deployment& deployment, const NodeRow& node, const DataSight& sight) {
-  if (sight.began_empty && sight.is_running && is_data_news(deployment, node, DataNews::lost))
+  const bool may_start_empty = !deployment.is_stateful() || sight.was_unprotected;
+  if (sight.began_empty && may_start_empty && sight.is_running &&
+      is_data_news(deployment, node, DataNews::lost))
     return DataNews::lost;
   if (sight.has_files == true && is_data_news(deployment, node, DataNews::found)) return DataNews::found;
   if (sight.was_emptied && is_data_news(deployment, node, DataNews::emptied)) return DataNews::emptied;

@@ -24,7 +24,12 @@ struct DataSight {
   bool began_empty = false;  ///< the first look found nothing, and the table may not know that yet
   bool was_emptied = false;  ///< it had files, and has been empty for long enough
   bool is_running = false;   ///< the copy
+  bool was_unprotected =
+      false;  ///< since it began empty, the node was to run a version without `stateful = true`
 };
+
+/// Whether the version that this node is to run has `stateful = true`. During a rollout, that differs between nodes.
+[[nodiscard]] bool is_stateful_on(const Deployment& deployment, const std::string& node);
 
 /// What the node with this row has to tell the writer.
 [[nodiscard]] std::optional<DataNews> data_news(const Deployment& deployment, const NodeRow& node,

@@ -112,7 +112,23 @@ TEST_F(DataRecord, no_news_ends_the_entry_of_a_stateful_copy) {
   db().stateful_packages = {db().package};
   tell('a', DataNews::found);
   EXPECT_FALSE(tell('a', DataNews::emptied));
-  EXPECT_FALSE(tell('a', DataNews::lost));
+  EXPECT_EQ(data_news(db(), node('a').row, {.began_empty = true, .is_running = true}), std::nullopt);
+}
+
+TEST_F(DataRecord, a_loss_is_reported_during_the_rollout_of_a_version_that_is_not_stateful) {
+  deploy({"a", "b"});
+  db().package = std::string(64, '2');
+  db().stateful_packages = {db().package};
+  tell('a', DataNews::found);
+  commit(plan({"a", "b"}));
+  ASSERT_TRUE(db().is_stateful());
+  EXPECT_FALSE(is_stateful_on(db(), "a"));
+  EXPECT_TRUE(is_stateful_on(db(), "b"));
+  EXPECT_EQ(
+      data_news(db(), node('a').row, {.began_empty = true, .is_running = true, .was_unprotected = true}),
+      DataNews::lost);
+  tell('a', DataNews::lost);
+  EXPECT_THAT(missed().lost_on, ElementsAre("a"));
 }
 
 TEST_F(DataRecord, a_loss_can_be_accepted_after_the_service_has_become_stateful) {

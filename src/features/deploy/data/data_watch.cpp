@@ -48,8 +48,12 @@ void DataWatch::watch(const DeploymentTable& table) {
     const std::string& service = deployment.service;
     Folder& folder = folders_[service];
     folder.is_stateful = deployment.is_stateful();
+    if (!deployment.package.empty() && !is_stateful_on(deployment, self) &&
+        node_.services.find_folder(service) != nullptr)
+      folder.was_unprotected = true;
     // From then on, the table's entry is about the files that the folder has now.
-    if (!deployment.had_data_on(self) || (folder.is_stateful && folder.had_files) ||
+    if (!deployment.had_data_on(self) ||
+        (folder.is_stateful && !folder.was_unprotected && folder.had_files) ||
         std::ranges::count(deployment.data_lost_on, self) > 0)
       folder.began_empty = false;
     note_name(service, folder);
@@ -133,7 +137,8 @@ DataSight DataWatch::sight(const std::string& service) const {
   return {.has_files = folder.has_files,
           .began_empty = folder.began_empty,
           .was_emptied = folder.had_files && folder.has_files == false && is_settled,
-          .is_running = is_running(service)};
+          .is_running = is_running(service),
+          .was_unprotected = folder.was_unprotected};
 }
 
 }  // namespace p2p

@@ -34,7 +34,8 @@ class DataWatch {
  private:
   struct Folder {
     std::optional<bool> has_files;
-    bool began_empty = false, had_files = false, is_stateful = false;
+    bool began_empty = false, was_unprotected = false;  // as in DataSight
+    bool had_files = false, is_stateful = false;
     bool is_costly = false;  // as in DataLook
     bool is_looking = false, has_failed = false;
     bool has_other_name = false;  // its data folder is named after the service, which differs from its folder

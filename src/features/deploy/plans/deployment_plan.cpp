@@ -294,8 +294,8 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());
   next = begin_rollout(current, std::move(next));
-  if (auto planned = plan_release(current, next, fleet); !planned) return fail(planned.error());
   if (auto checked = check_copies_have_data(current, next, fleet); !checked) return fail(checked.error());
+  if (auto planned = plan_release(current, next, fleet); !planned) return fail(planned.error());
   if (!keeps_selection) next.note_choice(matching, is_claimable(request.select));
   remember_file(request, next);
   forget_unused_programs(next);

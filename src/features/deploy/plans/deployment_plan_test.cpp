@@ -230,8 +230,12 @@ TEST(DeploymentPlan, a_rule_must_cover_the_nodes_that_get_or_lose_the_service) {
   Deployment everywhere = cluster.plan('2', "").value();
   pin_to_planned_nodes(everywhere);
   EXPECT_FALSE(everywhere.select.matches({.id = "joins-later"}));
-  EXPECT_TRUE(is_package_of_other_service({1, {{current}}}, "mine", current.package));
-  EXPECT_FALSE(is_package_of_other_service({1, {{current}}}, "web", current.package));
+  const auto only = [](std::string service) {
+    return [service](const Deployment& row) { return row.service == service; };
+  };
+  EXPECT_TRUE(is_package_of_other_service({1, {{current}}}, "mine", current.package, only("mine")));
+  EXPECT_FALSE(is_package_of_other_service({1, {{current}}}, "mine", current.package, only("web")));
+  EXPECT_FALSE(is_package_of_other_service({1, {{current}}}, "web", current.package, only("mine")));
 }
 
 TEST(DeploymentPlan, a_canary_leaves_the_others_alone_and_is_not_a_version_to_return_to) {

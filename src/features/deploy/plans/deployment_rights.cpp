@@ -42,13 +42,14 @@ void pin_to_selected_nodes(Deployment& next, const FleetNodes& fleet) {
 }
 
 bool is_package_of_other_service(const DeploymentTable& table, const std::string& service,
-                                 const std::string& package) {
+                                 const std::string& package, const MayDeploy& may_deploy) {
   if (std::ranges::count(table.skipped_packages(), package) > 0) return true;
   return std::ranges::any_of(table.deployments, [&](const Deployment& other) {
     return other.service != service &&
            (other.package == package || other.rollout.package == package ||
             std::ranges::count(other.history, package, &Deployment::Release::package) > 0 ||
-            std::ranges::count(other.canaries | std::views::values, package) > 0);
+            std::ranges::count(other.canaries | std::views::values, package) > 0) &&
+           !may_deploy(other);
   });
 }
 

@@ -3,6 +3,7 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -21,8 +22,10 @@ void pin_to_planned_nodes(Deployment& next);
 /// The same for a rollback that restores an earlier selector.
 void pin_to_selected_nodes(Deployment& next, const FleetNodes& fleet);
 
-/// Whether a service other than `service` uses the package. Packages may hold secrets, and their hashes are no secret.
+using MayDeploy = std::function<bool(const Deployment&)>;
+/// Whether a service other than `service` uses the package, and the user may not deploy that one. Packages may hold
+/// secrets, and their hashes are no secret.
 [[nodiscard]] bool is_package_of_other_service(const DeploymentTable& table, const std::string& service,
-                                               const std::string& package);
+                                               const std::string& package, const MayDeploy& may_deploy);
 
 }  // namespace p2p

@@ -18,7 +18,8 @@ constexpr std::array program_facts_fields{
     field<&ProgramFacts::linger>("linger_ms"),
     field<&ProgramFacts::longest_change>("longest_change_ms"),
     field<&ProgramFacts::release>("release").omit_empty(),
-    field<&ProgramFacts::release_timeout>("release_timeout_ms").omit_empty()};
+    field<&ProgramFacts::release_timeout>("release_timeout_ms").omit_empty(),
+    field<&ProgramFacts::is_unreleased>("unreleased").omit_empty().only_in_storage()};
 constinit const DocumentType ProgramFacts::document = document_type<ProgramFacts>(program_facts_fields);
 
 std::optional<ProgramFacts> ProgramFacts::of(std::string_view service_toml) {

@@ -20,6 +20,7 @@ struct ProgramFacts {
   std::chrono::milliseconds linger{}, longest_change{};  ///< see longest_program_change
   std::string release{};                                 ///< its release command, for display; empty: none
   std::chrono::milliseconds release_timeout{};
+  bool is_unreleased = false;  ///< a release command was planned for this version, and none has succeeded
   UnknownMembers unknown{};
   static const DocumentType document;
 

@@ -56,6 +56,26 @@ Error refusal_for_data(std::string message, std::string hint) {
       .with("hint", std::move(hint));
 }
 
+/// A version without `stateful = true` would start on the empty folder of a copy that waits for its data.
+Result<void> check_no_copy_awaits_data(const Deployment& current, const Deployment& next,
+                                       const FleetNodes& fleet) {
+  if (!current.is_stateful() || lists_id(next.stateful_packages, next.rollout.package)) return {};
+  for (const RolloutNode& part : next.rollout.nodes) {
+    const FleetNode* const node = find_node(fleet, part.id);
+    if (node == nullptr || !current.had_data_on(part.id) || node->has_data(current)) continue;
+    return fail(refusal_for_data(
+        fmt::format(
+            "{}: its data on {} is missing, and this version lacks `stateful = true`, so it would start "
+            "with an empty folder",
+            next.service, part.id),
+        fmt::format(
+            "first restore the data with `p2p_admin service restore {0} FILE --node {1}`, or give it up "
+            "with `p2p_admin service accept-loss {0} --node {1}`",
+            next.service, part.id)));
+  }
+  return {};
+}
+
 /// Also in what a rollback returns to. An empty `to` only removes the node.
 void replace_holder(Deployment& next, const std::string& from, const std::string& to) {
   const auto rename = [&](NodeSelector& select) {
@@ -70,6 +90,10 @@ void replace_holder(Deployment& next, const std::string& from, const std::string
   rename_in(next);
   std::ranges::sort(next.select.nodes);
   for (Deployment::Release& release : next.history) rename_in(release);
+  if (next.before) {
+    rename_in(*next.before);
+    for (Deployment::Release& release : next.before->history) rename_in(release);
+  }
   if (auto canary = next.canaries.extract(from); canary && !to.empty()) next.canaries[to] = canary.mapped();
   std::erase(next.replace_on, from);
   std::erase_if(next.rollout.nodes, [&](const RolloutNode& part) { return part.id == from; });
@@ -122,7 +146,7 @@ std::vector<std::string> move_warnings(const Deployment& next, const std::string
                                        const FleetNodes& fleet) {
   std::vector<std::string> warnings{fmt::format(
       "{}: no data is copied from {}; the copy on {} starts only when its data folder has files, or "
-      "you accept the loss",
+      "you accept the loss; any files that are already there count as its data",
       next.service, from, to)};
   if (const FleetNode* const former = find_node(fleet, from); former == nullptr || !former->responds())
     warnings.push_back(
@@ -145,7 +169,36 @@ void keep_stateful_record(const Deployment& current, Deployment& next) {
     if (!lists_id(next.stateful_packages, package)) next.stateful_packages.push_back(package);
   // Once the service is not stateful, its copies may have been placed there again.
   next.moved_from = current.moved_from;
+  next.last_move = current.last_move;
   std::erase_if(next.moved_from, [&](const std::string& id) { return !is_outdated_on(current, id); });
+}
+
+void stamp_moves(const Deployment& current, Deployment& next, WallTime now) {
+  if (next.moved_from == current.moved_from) return;
+  const auto time = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
+  next.last_move = std::max(current.last_move + 1, static_cast<std::uint64_t>(time));
+}
+
+/// The later move counts, whichever row has won:
+///
+///  1. The cluster is backed up. Then the copy is moved from db-1 to db-2.
+///  2. The writer is restored, and the service is deployed again before db-2 has been heard. That row wins the merge.
+///  3. It names db-1, whose data is outdated. So db-2 takes that place again.
+void merge_moves(const Deployment& other, Deployment& own) {
+  if (other.last_move <= own.last_move) return;
+  own.last_move = other.last_move;
+  own.moved_from = other.moved_from;
+  if (!own.is_stateful()) return;
+  const std::vector<std::string> holders = own.select.exact_ids();
+  std::vector<std::string> successors = other.select.exact_ids();
+  std::erase_if(successors, [&](const std::string& id) { return lists_id(holders, id); });
+  for (const std::string& from : holders) {
+    if (!lists_id(own.moved_from, from) || successors.empty()) continue;
+    const std::string to = successors.back();
+    successors.pop_back();
+    replace_holder(own, from, to);
+    if (auto epoch = own.epochs.extract(from)) own.epochs[to] = epoch.mapped();
+  }
 }
 
 bool is_outdated_on(const Deployment& current, const std::string& node) {
@@ -192,7 +245,9 @@ std::vector<CopySite> sites_with_data(const Deployment& current, const Deploymen
 ///  3. An administrator accepts the loss on db-1, and the deployment succeeds.
 Result<void> check_copies_have_data(const Deployment* current, const Deployment& next,
                                     const FleetNodes& fleet) {
-  if (current == nullptr || !next.is_stateful()) return {};
+  if (current == nullptr) return {};
+  if (auto checked = check_no_copy_awaits_data(*current, next, fleet); !checked) return checked;
+  if (!next.is_stateful()) return {};
   const std::string& service = next.service;
   const std::vector<std::string> before = selected_ids(*current, fleet), after = selected_ids(next, fleet),
                                  with_data = nodes_with_live_data(*current, fleet);
@@ -301,12 +356,13 @@ Result<CopyChange> plan_move(const Deployment& current, std::string from, const 
   pin_stateful_copies(next, fleet);
   replace_holder(next, from, to);
   next.moved_from.push_back(from);
-  const bool is_return = std::erase(next.moved_from, to) > 0;
+  const bool has_earlier_files = std::erase(next.moved_from, to) > 0 || current.had_data_on(to) ||
+                                 find_node(fleet, to)->has_data(current);
   forget_data(next, from);
   forget_data(next, to);
   next.data_nodes.insert(std::ranges::lower_bound(next.data_nodes, to), to);
   std::vector<std::string> warnings = move_warnings(next, from, to, fleet);
-  if (is_return)
+  if (has_earlier_files)
     warnings.push_back(
         fmt::format("{}: {} has held a copy before, and starts with those outdated files unless a backup is "
                     "restored there first",

@@ -13,6 +13,10 @@ namespace p2p {
 
 /// Gives a row that takes the place of `current` its stateful versions, and the nodes from which copies were moved.
 void keep_stateful_record(const Deployment& current, Deployment& next);
+/// Advances `last_move` if `next` changes `moved_from`.
+void stamp_moves(const Deployment& current, Deployment& next, WallTime now);
+/// Repeats in `own` the moves that only another replica knows of.
+void merge_moves(const Deployment& other, Deployment& own);
 /// Whether a stateful copy was moved away from the node. Unlike `was_moved_from`, it also applies to a removed service.
 [[nodiscard]] bool is_outdated_on(const Deployment& current, const std::string& node);
 /// Replaces the selector by the ids that match it now, so that no machine gets or loses a copy by its tags or role.

@@ -162,6 +162,50 @@ TEST_F(StatefulPlans, a_version_without_the_setting_gets_a_warning) {
               testing::ElementsAre(HasSubstr("lacks `stateful = true`")));
 }
 
+TEST_F(StatefulPlans, a_version_without_the_setting_is_refused_while_a_copy_waits_for_its_data) {
+  const DeploymentRequest plain{.service = "db", .package = std::string(64, 'f'), .keeps_selection = true};
+  ASSERT_EQ(deploy(on("a")), "a");
+  ASSERT_EQ(store(plan_deployment(&*db_, plain, fleet_, author_)), "a");
+  ASSERT_EQ(deploy(on("a")), "a");
+  fleet_[0].reports["db"].has_data = false;
+  EXPECT_THAT(message_of(plan_deployment(&*db_, plain, fleet_, author_)),
+              HasSubstr("its data on a is missing"));
+  EXPECT_THAT(message_of(plan_rollback(*db_, fleet_, author_, {})), HasSubstr("its data on a is missing"));
+  store(plan_accepted_loss(*db_, "a", fleet_));
+  EXPECT_TRUE(plan_rollback(*db_, fleet_, author_, {}));
+}
+
+TEST_F(StatefulPlans, a_move_warns_of_the_files_of_a_copy_that_was_dropped) {
+  const auto warns = testing::Contains(HasSubstr("starts with those outdated files"));
+  ASSERT_EQ(deploy(prod(2)), "ab");
+  ASSERT_EQ(deploy(prod(1)), "a");
+  EXPECT_THAT(plan_move(*db_, "a", "b", fleet_).value().warnings, warns);
+  EXPECT_THAT(plan_move(*db_, "a", "c", fleet_).value().warnings, testing::Not(warns));
+}
+
+TEST_F(StatefulPlans, the_last_move_survives_a_merge_whichever_row_wins) {
+  const auto move_to = [&](const char* node) {
+    Deployment next = plan_move(*db_, "", node, fleet_).value().next;
+    stamp_moves(*db_, next, {});
+    return *(db_ = from_stored<Deployment>(to_stored(next)).value());
+  };
+  const auto merge = [&](const Deployment& winner, const Deployment& loser) {
+    DeploymentTable table{1, {{winner}}};
+    table.reconcile({1, {{loser}}});
+    db_ = *table.find("db");
+    return holders();
+  };
+  ASSERT_EQ(deploy(prod(1)), "a");
+  const Deployment backup = *db_, moved = move_to("b"), returned = move_to("a");
+  EXPECT_EQ(merge(backup, moved), "b");
+  EXPECT_EQ(fleet_[0].wanted(*db_).kind, Wanted::Kind::nothing);
+  EXPECT_TRUE(db_->had_data_on("b"));
+  EXPECT_EQ(merge(moved, backup), "b");
+  EXPECT_EQ(merge(moved, returned), "a");
+  EXPECT_EQ(merge(returned, moved), "a");
+  EXPECT_THAT(db_->moved_from, testing::ElementsAre("b"));
+}
+
 TEST_F(StatefulPlans, a_holder_with_an_earlier_release_is_refused_and_not_replaced) {
   ASSERT_EQ(deploy(prod(1)), "a");
   db_->stateful_packages.clear();

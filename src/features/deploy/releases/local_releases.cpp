@@ -1,5 +1,7 @@
 #include "deploy/releases/local_releases.hpp"
 
+#include <filesystem>
+
 #include <fmt/format.h>
 
 #include "base/threads/pool_job.hpp"
@@ -9,6 +11,22 @@
 
 namespace p2p {
 namespace {
+
+constexpr const char* no_trace_of_release = "the node was restarted, and has no trace of the command";
+/// The task stops the command at its time limit by itself, and the node only this much later.
+constexpr std::chrono::seconds until_release_is_overdue{10};
+constexpr std::chrono::seconds until_release_is_killed{30};
+static_assert(until_release_is_killed < ReleaseWatch::time_to_stop);
+
+std::string release_log_file(const std::string& home, const std::string& service) {
+  return home + "/releases/" + service + ".log";
+}
+
+Result<void> delete_release_log(const StateDir& state, const std::string& file) {
+  std::error_code error;
+  std::filesystem::remove(state.path() / file, error);
+  return error ? fail(Errc::unavailable, file + ": cannot be deleted: " + error.message()) : Result<void>();
+}
 
 /// Returns the release command.
 Result<std::vector<std::string>> unpack_release(const ServiceFolders& folders, const PackageStore& store,
@@ -48,18 +66,42 @@ void LocalReleases::keep() {
     if (const ReleaseRun* const assigned = own_run_of(&deployment);
         assigned != nullptr && !runs_.contains(deployment.service))
       begin(deployment.service, *assigned);
+  delete_logs_of_removed();
+}
+
+/// A first deployment that was undone has no package either, but its log says why.
+void LocalReleases::delete_logs_of_removed() {
+  std::vector<std::string> files;
+  for (const Deployment& deployment : table_.snapshot().deployments)
+    if (deployment.package.empty() && deployment.rollout.status == RolloutStatus::done &&
+        !runs_.contains(deployment.service) && without_log_.insert(deployment.service).second)
+      files.push_back(release_log_file(node_.home, deployment.service));
+  if (files.empty()) return;
+  run_on_pool(
+      node_.loop, alive_,
+      [&state = node_.state, files] {
+        std::vector<std::string> failures;
+        for (const std::string& file : files)
+          if (auto deleted = delete_release_log(state, file); !deleted)
+            failures.push_back(deleted.error().message());
+        return failures;
+      },
+      [this](const std::vector<std::string>& failures) {
+        for (const std::string& failure : failures) node_.log.warn("Deploy", "{}", failure);
+      });
 }
 
 void LocalReleases::begin(const std::string& service, const ReleaseRun& assigned) {
   Run& run = runs_.emplace(service, Run{.service = service, .report = assigned}).first->second;
+  without_log_.erase(service);
   run.report.ticket.clear();
   run.ready_at = node_.clock.now();
   if (node_.release_tasks->knows(run.id())) {
     run.report.status = ReleaseRun::Status::running;
-    return read(run);
+    return follow(run);
   }
   if (assigned.status == ReleaseRun::Status::running)
-    return end(run, ReleaseRun::Status::unknown, "the node was restarted, and has no trace of the command");
+    return end(run, ReleaseRun::Status::unknown, no_trace_of_release);
   fetches_.get(assigned.package, [this, &run, alive = std::weak_ptr(alive_)](const Result<void>& fetched) {
     if (alive.expired()) return;
     if (!fetched) return end_unstarted(run, fetched.error().message());
@@ -91,7 +133,7 @@ void LocalReleases::advance(Run& run, const Deployment* deployment) {
     const bool is_recorded =
         deployment != nullptr && deployment->release->status == ReleaseRun::Status::running;
     if (is_recorded && deployment->release->ticket != run.report.ticket)
-      return end(run, ReleaseRun::Status::unknown, "the node was restarted, and has no trace of the command");
+      return end(run, ReleaseRun::Status::unknown, no_trace_of_release);
     if (!is_awaited) return end_unstarted(run, "the deployment was cancelled");
     if (node_.clock.now() - run.ready_at > ReleaseWatch::ticket_lifetime)
       return end_unstarted(run, "the coordinator has not confirmed its start in time");
@@ -103,17 +145,33 @@ void LocalReleases::advance(Run& run, const Deployment* deployment) {
     if (is_recorded) start(run);
     return;
   }
-  if (run.phase != Phase::running && run.phase != Phase::reading) return;
-  if (!is_awaited || is_overdue(run)) node_.release_tasks->stop(run.id());
+  if (run.phase != Phase::starting && run.phase != Phase::running && run.phase != Phase::reading) return;
+  if (!is_awaited || is_overdue(run)) stop(run);
   if (run.phase == Phase::running) read(run);
 }
 
-bool LocalReleases::is_overdue(const Run& run) const {
-  return node_.clock.now() - run.ready_at > run.report.timeout + ReleaseWatch::time_to_launch;
+bool LocalReleases::is_overdue(const Run& run) const { return node_.clock.now() > run.overdue_at; }
+
+/// A task that does not respond would hold up all later versions:
+///
+///  1. The command suspends its task with SIGSTOP, so nothing enforces the time limit.
+///  2. The node asks the task to stop, and gets no response.
+///  3. After `until_release_is_killed` it kills all of the task's processes, and reports an unknown outcome.
+void LocalReleases::stop(Run& run) {
+  node_.release_tasks->stop(run.id());
+  if (run.phase == Phase::starting) return;
+  const Instant now = node_.clock.now();
+  if (!run.stopped_at) run.stopped_at = now;
+  if (now - *run.stopped_at < until_release_is_killed) return;
+  run.stopped_at = now;  // the kill is repeated as often
+  run.was_killed = true;
+  node_.log.warn("Deploy", "{}: the release command does not stop, and is killed", run.service);
+  node_.release_tasks->kill(run.id(), run.service);
 }
 
 void LocalReleases::start(Run& run) {
   run.phase = Phase::starting;
+  run.overdue_at = run.ready_at + run.report.timeout + ReleaseWatch::time_to_launch;
   run.report.status = ReleaseRun::Status::running;
   node_.log.info("Deploy", "{}: running the release command of {}", run.service,
                  short_hash(run.report.package));
@@ -126,8 +184,14 @@ void LocalReleases::start(Run& run) {
                              [this, &run, alive = std::weak_ptr(alive_)](const Result<void>& started) {
                                if (alive.expired()) return;
                                if (!started) return end_unstarted(run, started.error().message());
-                               read(run);
+                               follow(run);
                              });
+}
+
+void LocalReleases::follow(Run& run) {
+  run.overdue_at =
+      std::min<Instant>(run.overdue_at, node_.clock.now() + run.report.timeout + until_release_is_overdue);
+  read(run);
 }
 
 void LocalReleases::read(Run& run) {
@@ -138,7 +202,8 @@ void LocalReleases::read(Run& run) {
         if (alive.expired() || node_.is_stopping) return;
         if (!output && output.error().code() == Errc::not_found)
           return end(run, ReleaseRun::Status::unknown,
-                     "its process was killed, or the machine was restarted");
+                     run.was_killed ? "it did not stop when it was told to, and was killed"
+                                    : "its process was killed, or the machine was restarted");
         if (!output) {
           run.phase = Phase::running;  // the next tick tries again
           return;
@@ -162,12 +227,12 @@ void LocalReleases::end_unstarted(Run& run, const std::string& why) {
 /// The files are removed before the end is reported, because the next run may be on a node that shares them.
 void LocalReleases::end(Run& run, ReleaseRun::Status status, const std::string& error) {
   run.phase = Phase::ending;
-  const std::string file = node_.home + "/releases/" + run.service + ".log";
+  const std::string file = release_log_file(node_.home, run.service);
   run_on_pool(
       node_.loop, alive_,
       [folders = folders_, &state = node_.state, service = run.service, file, text = run.output.log()] {
         folders.remove_release_folder(service);
-        return text.empty() ? Result<void>() : state.write(file, text);
+        return text.empty() ? delete_release_log(state, file) : state.write(file, text);
       },
       [this, &run, status, file, error = release_line(node_.log.masked(error))](const Result<void>& saved) {
         if (!saved)

@@ -5,7 +5,7 @@
 //  3. The node reports the output and the outcome until the table has them.
 //
 // The ticket is only in memory. After a restart, the node therefore finds the command's task again or reports an unknown
-// outcome, whatever its disk has lost. It stops the command when the rollout no longer waits for it.
+// outcome, whatever its disk has lost. It stops the command when the rollout no longer waits for it, and kills it if that has no effect.
 //
 // Threads:  the main loop; the disk is used on the pool.
 // Lifetime: the constructor's arguments outlive it. The commands continue after its destruction.
@@ -13,6 +13,8 @@
 
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -46,6 +48,9 @@ class LocalReleases {
     ReleaseRun report;
     Phase phase = Phase::unpacking;
     Instant ready_at{};
+    Instant overdue_at = Instant::max();
+    std::optional<Instant> stopped_at{};  // when it was first told to stop
+    bool was_killed = false;
     std::vector<std::string> command{};
     ReleaseOutput output{};
     std::uint64_t next = 0;  // in the task's output
@@ -59,9 +64,12 @@ class LocalReleases {
   void advance(Run& run, const Deployment* deployment);
   [[nodiscard]] bool is_overdue(const Run& run) const;
   void start(Run& run);
+  void follow(Run& run);
+  void stop(Run& run);
   void read(Run& run);
   void end(Run& run, ReleaseRun::Status status, const std::string& error);
   void end_unstarted(Run& run, const std::string& why);
+  void delete_logs_of_removed();
 
   DeployContext& node_;
   const DeploymentStore& table_;
@@ -69,7 +77,8 @@ class LocalReleases {
   const ServiceFolders folders_;
   const PackageStore store_;
   PackageFetches& fetches_;
-  std::map<std::string, Run> runs_;  // by service
+  std::map<std::string, Run> runs_;    // by service
+  std::set<std::string> without_log_;  // the removed services whose log has been deleted
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

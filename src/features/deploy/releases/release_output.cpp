@@ -24,6 +24,7 @@ void ReleaseOutput::add(std::string_view text, ReleaseRun& report) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
     report.output += release_line(line) + '\n';
+    if (line.size() > ReleaseRun::max_line) report.has_cut_lines = true;
     ++report.lines;
   }
   if (const std::size_t size = report.output.size(); size > ReleaseRun::max_output)

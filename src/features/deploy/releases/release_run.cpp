@@ -18,6 +18,7 @@ constexpr std::array release_run_fields{
     field<&ReleaseRun::output>("output", "Its last lines, with secrets masked")
         .length(0, ReleaseRun::max_output),
     field<&ReleaseRun::lines>("lines", "The number of lines in its whole output"),
+    field<&ReleaseRun::has_cut_lines>("cut_lines", "Whether some line was shortened for `output`"),
     field<&ReleaseRun::log>("log", "The file on that machine with the whole output, once it has ended")
         .length(0, 4096)};
 constinit const DocumentType ReleaseRun::document = document_type<ReleaseRun>(release_run_fields);

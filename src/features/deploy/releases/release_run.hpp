@@ -31,9 +31,10 @@ struct ReleaseRun {
   /// Chosen at random by the node when it is ready. Only the process that has chosen it may start the command.
   std::string ticket{};
   std::string error{};
-  std::string output{};     ///< its last lines, each with a line end
-  std::uint64_t lines = 0;  ///< in the whole output
-  std::string log{};        ///< the file on `node` with the whole output; empty until the command has ended
+  std::string output{};        ///< its last lines, each with a line end
+  std::uint64_t lines = 0;     ///< in the whole output
+  bool has_cut_lines = false;  ///< some line was longer than `max_line`
+  std::string log{};  ///< the file on `node` with the whole output; empty until the command has ended
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -43,6 +44,7 @@ struct ReleaseRun {
   void take_output_of(const ReleaseRun& report) {
     output = report.output;
     lines = report.lines;
+    has_cut_lines = report.has_cut_lines;
     log = report.log;
   }
 };

@@ -139,8 +139,8 @@ TEST_F(Releases, a_failure_leaves_the_copies_of_a_rollout_that_has_stopped_halfw
 
 TEST_F(Releases, it_waits_for_the_first_machine_that_is_on) {
   for (FleetNode& node : fleet) set_off(node, true);
-  EXPECT_THAT(release_warning(plan('1').value(), fleet).value_or(""),
-              HasSubstr("every selected node is off"));
+  EXPECT_THAT(release_warnings(plan('1').value(), fleet),
+              testing::ElementsAre(HasSubstr("every selected node is off")));
   begin(plan('1'));
   pass(600);
   set_off(fleet[1], false);
@@ -150,6 +150,46 @@ TEST_F(Releases, it_waits_for_the_first_machine_that_is_on) {
   report(RunStatus::done);
   EXPECT_EQ(versions(), "-1");
   EXPECT_FALSE(current->rollout.is_on_trial);
+}
+
+TEST_F(Releases, that_of_a_stateful_service_runs_only_where_its_data_is) {
+  request.is_stateful = true;
+  deploy('1', {"a"});
+  current->data_nodes = {"a"};
+  set_off(fleet[0], true);
+  fleet[0].row.in_inventory = true;
+  EXPECT_THAT(release_warnings(plan('2').value(), fleet),
+              testing::ElementsAre(HasSubstr("every selected node with its data is off"),
+                                   HasSubstr("changes the DATA_DIR of only one, on a")));
+  begin(plan('2'));
+  pass(600);
+  EXPECT_EQ(current->release->node, "a");
+  EXPECT_TRUE(current->awaits_release());
+  set_off(fleet[0], false);
+  report(RunStatus::done);
+  EXPECT_EQ(versions(), "22");
+  request.is_canary = true;
+  EXPECT_THAT(plan('3', {"b"}).error().message(), HasSubstr("no selected node has the data"));
+}
+
+TEST_F(Releases, a_version_that_was_deployed_without_facts_stays_refused_until_its_command_succeeds) {
+  const std::string package(64, '1');
+  deploy('1');
+  current->programs.clear();
+  for (const char version : {'1', '2'}) {
+    begin(plan(version));
+    report(RunStatus::failed);
+    EXPECT_EQ(current->package, package);
+    EXPECT_TRUE(may_lack_release(*current, package));
+  }
+  deploy('1');
+  EXPECT_FALSE(may_lack_release(*current, package));
+
+  // A rollback may return to a version whose command has once succeeded.
+  deploy('2');
+  begin(plan('1'));
+  report(RunStatus::failed);
+  EXPECT_FALSE(may_lack_release(*current, package));
 }
 
 TEST_F(Releases, the_wait_for_a_machine_ends) {
@@ -197,6 +237,7 @@ TEST(ReleaseOutput, a_report_has_the_last_whole_lines_and_the_log_says_where_it_
   output.add(std::string(ReleaseOutput::max_log_bytes, 'x') + '\n', run);
   for (int line = 0; line < 5000; ++line) output.add("line \xff\n", run);
   EXPECT_EQ(run.lines, 5001U);
+  EXPECT_TRUE(run.has_cut_lines);
   EXPECT_TRUE(run.output.starts_with("line ?\n"));
   EXPECT_TRUE(from_stored<ReleaseRun>(to_stored(run)));
   EXPECT_TRUE(

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "deploy/releases/release_plan.hpp"
+
 namespace p2p {
 namespace {
 
@@ -31,19 +33,24 @@ bool can_run_release(const NodeProgress& progress) {
   return progress.presence == NodeProgress::Presence::alive && !progress.is_stopped();
 }
 
-/// Prefers one that has the service, and so its data. Null if all are off.
-const RolloutNode* other_release_machine(const Rollout& rollout, const RolloutWatch::Look& look) {
-  const RolloutNode* best = nullptr;
-  for (const RolloutNode& node : rollout.nodes)
-    if (can_run_release(look(node.id)) && (best == nullptr || (best->before.empty() && !node.before.empty())))
-      best = &node;
-  return best;
+/// Null if all that may run the command are off.
+const RolloutNode* other_release_machine(const Deployment& deployment, const RolloutWatch::Look& look) {
+  const RolloutNode* const best = release_machine(deployment, [&](const std::string& id) {
+    const NodeProgress progress = look(id);
+    return ReleaseSite{.is_off = !can_run_release(progress),
+                       .is_roaming = progress.is_roaming,
+                       .has_data = progress.report.has_data};
+  });
+  return best != nullptr && can_run_release(look(best->id)) ? best : nullptr;
 }
 
 void end_release(Deployment& deployment, ReleaseStatus status, std::string error) {
   ReleaseRun& run = *deployment.release;
   run.status = status;
   run.error = std::move(error);
+  if (const auto program = deployment.programs.find(run.package);
+      program != deployment.programs.end() && status == ReleaseStatus::done)
+    program->second.is_unreleased = false;
   if (!deployment.awaits_release()) return;
   if (status == ReleaseStatus::done)
     begin_first_step(deployment);
@@ -96,7 +103,7 @@ bool ReleaseWatch::await_start(Deployment& deployment, const ReleaseRun* report,
   const bool is_off = !can_run_release(look(run.node));
   if (is_off) heard_at_ = now;
   if (const RolloutNode* const other =
-          is_off && deployment.awaits_release() ? other_release_machine(deployment.rollout, look) : nullptr) {
+          is_off && deployment.awaits_release() ? other_release_machine(deployment, look) : nullptr) {
     run.node = other->id;
     return true;
   }
@@ -106,7 +113,8 @@ bool ReleaseWatch::await_start(Deployment& deployment, const ReleaseRun* report,
   else if (now - heard_at_ > longest_silence)
     why = fmt::format("the node has not accepted it within {} s", longest_silence.count());
   else if (now - since_ > time_to_prepare(run))
-    why = is_off ? "every selected node has stayed off" : "the node has not received the package in time";
+    why = is_off ? fmt::format("{} has stayed off", release_machines_text(deployment))
+                 : "the node has not received the package in time";
   if (why.empty()) return false;
   end_release(deployment, ReleaseStatus::failed, "it was not started, because " + why);
   return true;

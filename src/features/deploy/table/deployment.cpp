@@ -9,6 +9,7 @@
 #include "archive/package.hpp"
 #include "base/json/json.hpp"
 #include "deploy/data/data_record.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 
 namespace p2p {
 namespace {
@@ -217,10 +218,13 @@ Deployment* DeploymentTable::find(std::string_view service) noexcept {
 
 Result<void> DeploymentTable::add(Deployment deployment) {
   if (deployments.size() >= max_deployments) {
+    const auto worth = [](const Deployment& row) {
+      return std::pair(!row.data_nodes.empty() || !row.moved_from.empty(), std::string_view(row.at));
+    };
     auto oldest = deployments.end();
     for (auto each = deployments.begin(); each != deployments.end(); ++each)
       if (each->package.empty() && !each->is_rolling() && each->active_release() == nullptr &&
-          (oldest == deployments.end() || each->at < oldest->at))
+          (oldest == deployments.end() || worth(*each) < worth(*oldest)))
         oldest = each;
     if (oldest == deployments.end())
       return fail(
@@ -255,8 +259,10 @@ void DeploymentTable::reconcile(const DeploymentTable& replica) {
   last_epoch = std::max(last_epoch, replica.last_epoch);
   for (Deployment& deployment : deployments) {
     const Deployment* const other = replica.find(deployment.service);
-    if (other != nullptr) merge_data_record(*other, deployment);
-    if (other == nullptr || other->epochs == deployment.epochs) continue;
+    if (other == nullptr) continue;
+    merge_data_record(*other, deployment);
+    merge_moves(*other, deployment);
+    if (other->epochs == deployment.epochs) continue;
     std::uint64_t highest = 0;
     for (const auto& [node, epoch] : other->epochs) highest = std::max(highest, epoch);
     for (auto& [node, epoch] : deployment.epochs)

@@ -174,6 +174,7 @@ struct Deployment {
   std::vector<std::string> data_left_on{};  ///< those of them whose copy was replaced by one on another node
   /// The nodes from which an administrator has moved a stateful copy. Their data is outdated, so they get no copy.
   std::vector<std::string> moved_from{};
+  std::uint64_t last_move = 0;  ///< when `moved_from` was last changed, in milliseconds; it only grows
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -248,7 +249,7 @@ struct DeploymentTable {
   [[nodiscard]] const Deployment* find(std::string_view service) const noexcept;
   [[nodiscard]] Deployment* find(std::string_view service) noexcept;
   /// Adds a service that the table does not have. If the table is full, the service that was removed longest ago makes
-  /// room. Returns conflict if no service has been removed.
+  /// room, preferably one without a record of data. Returns conflict if no service has been removed.
   [[nodiscard]] Result<void> add(Deployment deployment);
 
   /// The names of the services in `deployments`, followed by those of the skipped rows.

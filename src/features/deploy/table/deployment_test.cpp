@@ -155,6 +155,11 @@ TEST(Deployment, a_full_table_forgets_the_service_that_was_removed_longest_ago) 
   table.find("s3")->package.clear();
   table.find("s5")->package.clear();
   table.find("s5")->at = "2025-01-01";
+  for (const char* older : {"s6", "s7"}) {
+    table.find(older)->package.clear();
+    table.find(older)->at = "2024-01-01";
+  }
+  table.find("s6")->data_nodes = table.find("s7")->moved_from = {"db-1"};
   ASSERT_TRUE(table.add(web_check()));
   EXPECT_EQ(table.deployments.size(), DeploymentTable::max_deployments);
   EXPECT_EQ(table.find("s5"), nullptr);

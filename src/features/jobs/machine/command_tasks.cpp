@@ -132,8 +132,7 @@ Result<std::vector<UniqueFd>> CommandTasks::descriptors_for(
   return all;
 }
 
-void CommandTasks::start(const system_service::DetachedOrder& order, Reply done,
-                         const std::string& other_version) {
+void CommandTasks::start(const system_service::DetachedOrder& order, Reply done, TaskService service) {
   auto finish = [path = socket_of(order.job), done = std::move(done)](const Result<UniqueFd>& started) {
     if (started) return done(Value());
     (void)::unlink(path.c_str());
@@ -141,16 +140,16 @@ void CommandTasks::start(const system_service::DetachedOrder& order, Reply done,
   };
   Result<std::vector<UniqueFd>> descriptors = descriptors_for(order);
   if (!descriptors) return finish(fail(descriptors.error()));
-  std::optional<TaskService> service;
-  if (!order.service.empty()) service = TaskService{.name = order.service, .other_version = other_version};
+  service.name = order.service;
+  const bool is_in_service = !service.name.empty();
   // After a downgrade, the installed program refuses the kind `masked`, whereas it would ignore `secrets`.
   channels_.start_task(
-      {.kind = order.secrets.empty() && !service ? "command" : "masked",
+      {.kind = order.secrets.empty() && !is_in_service ? "command" : "masked",
        .user = order.user,
        .params = task_params(order),
        .descriptors = *std::move(descriptors),
        .is_by_rule = order.is_by_rule,
-       .service = std::move(service)},
+       .service = is_in_service ? std::optional(std::move(service)) : std::nullopt},
       [alive = std::weak_ptr(alive_), finish = std::move(finish)](const Result<UniqueFd>& started) {
         if (!alive.expired()) finish(started);
       });

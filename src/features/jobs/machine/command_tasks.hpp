@@ -33,8 +33,8 @@ class CommandTasks {
 
   /// These five are as in DetachedCommands. not_found, with `reason: "task_is_gone"`, when the task has ended.
   [[nodiscard]] bool knows(const std::string& job) const;
-  /// `other_version`: as in TaskService.
-  void start(const system_service::DetachedOrder& order, Reply done, const std::string& other_version = {});
+  /// `service`: further options if the order names one.
+  void start(const system_service::DetachedOrder& order, Reply done, TaskService service = {});
   void read(const std::string& job, std::uint64_t after, std::size_t max_bytes, Reply done);
   void stop(const std::string& job, Reply done);
   void release(const std::string& job);

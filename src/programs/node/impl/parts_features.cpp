@@ -138,9 +138,12 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
   api.request_rates = &request_rates;
   const auto start_in_service = [this](const TaskService& service, std::vector<std::string> command,
                                        UniqueFd input, ServiceTasks::Done started) {
-    service_tasks->start(
-        {service.name, service.other_version, service.needs_only_data, std::move(command), std::move(input)},
-        std::move(started));
+    service_tasks->start({service.name, service.other_version, service.needs_only_data, std::move(command),
+                          std::move(input), service.number},
+                         std::move(started));
+  };
+  const auto kill_in_service = [this](const TaskService& service) {
+    service_tasks->kill(service.name, service.number);
   };
   context.emplace(NodeContext{
       {.loop = loop,
@@ -158,7 +161,7 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
       {.config = config,
        .live_config = live,
        .cluster_files = all_cluster_files(),
-       .channels = channels.emplace(loop, config.program, start_in_service),
+       .channels = channels.emplace(loop, config.program, start_in_service, kill_in_service),
        .view = *node,
        .services = *services,
        .health = *health,

@@ -39,14 +39,20 @@ Result<void> make_private_folder(const fs::path& path) {
   return system_failure(path.native(), "mkdir");
 }
 
-Result<SharedTaskPlace> make_task_place(const fs::path& root, const fs::path& data) {
+fs::path numbered_task_folder(const fs::path& root, std::uint32_t number) {
+  return root / ("task-" + std::to_string(number));
+}
+
+Result<SharedTaskPlace> make_task_place(const fs::path& root, const fs::path& data, std::uint32_t number) {
   for (const fs::path& folder : {root, data.parent_path(), data})
     if (auto made = make_private_folder(folder); !made) return fail(made.error());
   const UniqueFd root_lock = lock_task_folder(root, LOCK_EX);
   if (!root_lock) return system_failure(root.native(), "lock");
   remove_unlocked_task_folders(root);
-  std::string folder = root / "XXXXXX";
-  if (::mkdtemp(folder.data()) == nullptr) return system_failure(root.native(), "mkdir");
+  std::string folder = number != 0 ? numbered_task_folder(root, number) : root / "XXXXXX";
+  const bool is_made =
+      number != 0 ? ::mkdir(folder.c_str(), S_IRWXU) == 0 : ::mkdtemp(folder.data()) != nullptr;
+  if (!is_made) return system_failure(root.native(), "mkdir");
   UniqueFd lock = lock_task_folder(folder, LOCK_EX);
   if (!lock) return system_failure(folder, "lock");
   return SharedTaskPlace{.data = data, .folder = folder, .lock = std::move(lock)};
@@ -124,6 +130,15 @@ void ServiceTasks::start(Request request, Done done) {
   plan_next();
 }
 
+void ServiceTasks::kill(const std::string& service, std::uint32_t number) {
+  kill_task_in_unit(settings_.accounts.port, service, number);
+  const auto kill_shared = [folder = numbered_task_folder(settings_.hosts.run_dir + "/tasks", number)] {
+    kill_shared_task(folder);
+    return true;
+  };
+  run_on_pool(loop_, alive_, kill_shared, [](bool) {});
+}
+
 void ServiceTasks::plan_next() {
   if (planning_ == max_planning || waiting_.empty()) return;
   ++planning_;
@@ -163,7 +178,8 @@ void ServiceTasks::on_planned(const StartPtr& start) {
                   .archives = plan.files.archives,
                   .directory = plan.directory,
                   .limits = process.limits,
-                  .channel = std::move(start->request.channel)};
+                  .channel = std::move(start->request.channel),
+                  .number = start->request.number};
   if (plan.needs_pip) return install_packages(start);
   run(start);
 }
@@ -206,7 +222,9 @@ void ServiceTasks::run(const StartPtr& start) {
         });
   run_on_pool(
       loop_, alive_,
-      [root = settings_.hosts.run_dir + "/tasks", data = start->data] { return make_task_place(root, data); },
+      [root = settings_.hosts.run_dir + "/tasks", data = start->data, number = start->request.number] {
+        return make_task_place(root, data, number);
+      },
       [this, start, started](Result<SharedTaskPlace> place) {
         if (!place) return start->finish(fail(place.error()));
         place->runner = fs::path(settings_.hosts.program).replace_filename("p2p_runner");

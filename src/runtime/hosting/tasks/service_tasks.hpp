@@ -29,6 +29,7 @@ class ServiceTasks {
     bool needs_only_data = false;
     std::vector<std::string> command{};  ///< of the task's process
     UniqueFd channel{};                  ///< its stdin
+    std::uint32_t number = 0;            ///< as in TaskService
   };
   using Done = std::move_only_function<void(Result<void>)>;
 
@@ -36,6 +37,8 @@ class ServiceTasks {
 
   /// `done` runs when the process exists. An error's message begins with the service's name.
   void start(Request request, Done done);
+  /// Kills the task that was started with this `number`, also by an earlier process of this node.
+  void kill(const std::string& service, std::uint32_t number);
 
  private:
   struct Start;

@@ -36,6 +36,7 @@ std::string release_output_text(const ReleaseRun& run, std::uint64_t shown, bool
   const auto kept = static_cast<std::uint64_t>(std::ranges::count(run.output, '\n'));
   std::uint64_t number = run.lines - std::min(kept, run.lines);
   std::string text;
+  is_cut = is_cut || run.has_cut_lines;
   if (number > shown) {
     text = fmt::format("  [{} not shown]\n", quantity(number - shown, "line"));
     is_cut = true;
@@ -43,7 +44,6 @@ std::string release_output_text(const ReleaseRun& run, std::uint64_t shown, bool
   for (const auto part : run.output | std::views::split('\n') | std::views::take(kept)) {
     const std::string line(part.begin(), part.end());
     if (++number <= shown) continue;
-    is_cut = is_cut || line.ends_with("[cut]");
     text += line.empty() ? "\n" : "  " + cell_text(Value(line)) + '\n';
   }
   return text;
@@ -69,7 +69,7 @@ std::string ReleaseLines::update(const Value& deployment) {
   if (run->is_active()) return text;
   has_ended_ = true;
   if (is_cut_) text += release_log_text(*run);
-  // The rollout's error has the reason of a failure.
+  // The caller prints the rollout's error, so a reason that it quotes is not printed twice.
   if (!string_or_empty(deployment["rollout"]["error"]).contains(run->error) || run->error.empty())
     text += "release  " + release_state_text(*run) + '\n';
   return text;
