@@ -33,6 +33,7 @@ struct DetachedOrder {
   std::vector<std::string> secrets{};  ///< as in CommandRequest
   std::string by{};                    ///< the caller's name; empty: the node itself
   std::string service{};               ///< in whose environment it runs, instead of `user`; empty: none
+  bool may_fill_lost_data = false;     ///< as in TaskService
 };
 
 class DetachedCommands {

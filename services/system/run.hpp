@@ -121,7 +121,7 @@ class Run : public p2p::BaseService {
   SERVICE_METHOD(start_command,
                  (job, command = "", script = "", arguments = [], timeout_ms = 0, working_dir = null,
                   script_base64 = "", env = null, user = "", input = false, reboot = null, credential = null,
-                  patch = null, restart = null, secrets = [], service = ""),
+                  patch = null, restart = null, secrets = [], service = "", may_fill_lost_data = false),
                  description = "Starts a job's command on this node, at most once per job", public = true,
                  role = "admin", timeout = 30, broadcastable = false, max_body = 2097152, secret = "env");
   Task<Value> start_command(std::string job, std::string command, std::string script,
@@ -130,7 +130,7 @@ class Run : public p2p::BaseService {
                             std::optional<Value> env, std::string user, bool input,
                             std::optional<Value> reboot, std::optional<Value> credential,
                             std::optional<Value> patch, std::optional<Value> restart,
-                            std::vector<std::string> secrets, std::string service);
+                            std::vector<std::string> secrets, std::string service, bool may_fill_lost_data);
 
   SERVICE_METHOD(read_command,
                  (job, after = 0, max_bytes = 65536, attach = false, release = false, await_start = false),

@@ -220,7 +220,8 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
                                std::optional<Value> env, std::string user, bool input,
                                std::optional<Value> reboot, std::optional<Value> credential,
                                std::optional<Value> patch, std::optional<Value> restart,
-                               std::vector<std::string> secrets, std::string service) {
+                               std::vector<std::string> secrets, std::string service,
+                               bool may_fill_lost_data) {
   const bool is_command = !reboot && !patch;
   Value started{{"job", job}, {"started", true}};
   const Value known{{"job", job}, {"started", false}};
@@ -282,7 +283,8 @@ Task<Value> Run::start_command(std::string job, std::string command, std::string
                         .patch = std::move(patch).value_or(Value()),
                         .restart = std::move(restart).value_or(Value()),
                         .secrets = std::move(secrets),
-                        .service = std::move(service)};
+                        .service = std::move(service),
+                        .may_fill_lost_data = may_fill_lost_data};
     co_await start_detached(std::move(order));
     job_commands_.note_start(job);
     co_return started;

@@ -70,6 +70,21 @@ class Worker(unittest.TestCase):
         until(lambda: self.node.log().count("| core.py") > 1, "a second start")
         until(lambda: sorted(file.name[-5] for file in folder.iterdir()) == [*"34567"], "five reports")
 
+    def test_a_crash_report_in_the_package_is_not_taken_for_a_new_one(self):
+        self.node.folders.put("shop", {"hs_err_pid1.log": "old", "service.toml": '[program]\nrun = ["sh", "-c", "exit 3"]'})
+        self.node.wait_log("sh exited with status 3")
+        self.assertNotIn("crash report", self.node.log())
+
+    def test_a_secret_with_a_terminal_code_is_masked(self):
+        node = self.node
+        Vars(lambda method, path, body: node.request(method, path, body, node.token()), nodes=["*"]).set("left\x1b[0mright")
+        self.put()
+        self.wait_running()
+        (self.folder / "crash").touch()
+        self.node.wait_log("sh exited with status 3")
+        self.assertIn("cannot log in with ***", self.node.log())
+        self.assertNotIn("leftright", self.node.log())
+
     def test_a_child_that_ignores_the_stop_signal_is_killed_with_a_warning(self):
         self.put()
         child, _ = self.wait_running()

@@ -46,6 +46,14 @@ class ServiceBackup(MachinesTest):
         self.assertNotEqual(other_uid, uid)
         wait_for("the task to end", lambda: not second.run("systemctl list-units --no-legend 'p2p-admin-service-*task*'").out)
 
+    def test_a_python_service_that_shares_the_account_moves_with_its_data(self):
+        ctl, _, second = self.cluster(workers=2, allow_root=False)
+        ctl.put("/root/ledger/service.toml", "stateful = true\n")
+        ctl.put("/root/ledger/main.py", "from service_framework import BaseService\nclass Run(BaseService): pass\n")
+        ctl.run("p2p_admin deploy /root/ledger --node web-1 --healthy-for 0s")
+        ctl.run("cd /root; echo 42 >rows; tar -c rows | p2p_admin service restore ledger - --node web-2")
+        self.assertEqual(second.read("/var/lib/p2p_admin/nodes/8001/data/ledger/rows"), "42\n")
+
 
 if __name__ == "__main__":
     unittest.main()

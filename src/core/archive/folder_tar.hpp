@@ -29,7 +29,7 @@ struct TarTotals {
 struct TarOptions {
   /// Names at the top of the folder that are left out with a warning, each with its reason.
   std::map<std::string, std::string, std::less<>> left_out{};
-  /// Gets "PATH: what has happened" for each entry that is left out, is altered, or changes while it is read.
+  /// Gets "PATH: what has happened" for each entry that is left out, is altered, points outside, or changes while it is read.
   std::function<void(const std::string&)> warn;
 };
 
@@ -48,6 +48,8 @@ using TarSource = std::function<Result<std::string_view>()>;
 
 /// The sorted names in an open folder.
 [[nodiscard]] Result<std::vector<std::string>> names_in_folder(int folder, std::string_view path);
+/// Whether a symbolic link at this relative path is absolute, or points above the folder.
+[[nodiscard]] bool link_leaves_folder(std::string_view path, std::string_view target);
 /// A path as valid UTF-8, for a message.
 [[nodiscard]] std::string shown_tar_path(std::string_view path);
 

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <array>
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <ranges>
@@ -46,11 +45,6 @@ Result<TarPath> split_tar_path(std::string_view text) {
   }
   if (path.parts.size() > max_tar_depth) return refused_entry(text, "the path is too deep");
   return path;
-}
-
-bool leaves_folder(const TarPath& link, std::string_view target) {
-  const std::string normal = std::filesystem::path(link.text).replace_filename(target).lexically_normal();
-  return target.starts_with('/') || normal == ".." || normal.starts_with("../");
 }
 
 std::array<timespec, 2> times_of_entry(time_t modified) { return {{{0, UTIME_OMIT}, {modified, 0}}}; }
@@ -224,7 +218,7 @@ class FolderTarReader {
     if (::symlinkat(target, parent, path.name()) != 0 ||
         ::utimensat(parent, path.name(), times.data(), AT_SYMLINK_NOFOLLOW) != 0)
       return system_failure(path.shown(), "creating the link");
-    if (leaves_folder(path, target))
+    if (link_leaves_folder(path.text, target))
       options_.warn(path.shown() + ": it is a link to " + shown_tar_path(target) +
                     ", which is outside the archive; only the link is restored");
     return {};

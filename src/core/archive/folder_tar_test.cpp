@@ -140,6 +140,8 @@ TEST_F(FolderTar, links_stay_links_and_what_is_left_out_or_altered_is_named) {
   const std::string archive = pack().value();
   EXPECT_FALSE(archive.contains("secret"));
   EXPECT_EQ(std::exchange(warnings_, {}),
+            "all: it is a link to ../outside; only the link is saved, and no data outside the folder\n"
+            "key: it is a link to ../outside/key; only the link is saved, and no data outside the folder\n"
             "skip: left out, because it is reserved\nsocket: left out, because it is a socket\n");
   EXPECT_EQ(unpack(archive), "ok");
   EXPECT_EQ(fs::read_symlink(root_ + "/to/key"), "../outside/key");

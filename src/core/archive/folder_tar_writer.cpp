@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 #include <climits>
+#include <filesystem>
 #include <memory>
 #include <optional>
 
@@ -117,7 +118,10 @@ class FolderTarWriter {
     std::array<char, PATH_MAX> target{};
     const ssize_t size = ::readlinkat(parent, name.c_str(), target.data(), target.size());
     if (size < 0) return report_failure(path, "readlink");
-    return add_header(path, facts, std::string(target.data(), static_cast<std::size_t>(size)));
+    const std::string link(target.data(), static_cast<std::size_t>(size));
+    if (auto added = add_header(path, facts, link); !added || !link_leaves_folder(path, link)) return added;
+    return warn(path, "it is a link to " + shown_tar_path(link) +
+                          "; only the link is saved, and no data outside the folder");
   }
 
   Result<void> add_file(int file, const std::string& path, const struct stat& facts) {
@@ -200,6 +204,11 @@ Result<std::vector<std::string>> names_in_folder(int folder, std::string_view pa
   if (errno != 0) return system_failure(path, "read");
   std::ranges::sort(names);
   return names;
+}
+
+bool link_leaves_folder(std::string_view path, std::string_view target) {
+  const std::string normal = std::filesystem::path(path).replace_filename(target).lexically_normal();
+  return target.starts_with('/') || normal == ".." || normal.starts_with("../");
 }
 
 std::string shown_tar_path(std::string_view path) {

@@ -7,8 +7,10 @@
 
 #include "archive/folder_tar.hpp"
 #include "base/files/file_io.hpp"
+#include "data_archive/data_writers.hpp"
 #include "data_archive/restore_folder.hpp"
 #include "launcher/data_folder.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -68,12 +70,17 @@ class ArchiveSession {
     return sent ? node_.receive_message() : fail(sent.error());
   }
 
-  Result<void> stop_copy() {
+  Result<void> stop_copy(const std::string& path) {
     client.set_timeout(longest_stall_while_stopped);
     if (auto told = client.send(Value{{"op", "stopping"}}); !told) return told;
     const Result<Value> stopped = ask_node(Value{{"op", "stop"}});
     if (!stopped) return fail(stopped.error());
     if (const Value& warning = (*stopped)["warning"]; warning.is_string()) warn(warning.as_string());
+    if (const std::vector<std::string> others = processes_with_data(path); !others.empty())
+      warn(
+          "commands or shells in the service's environment are still running, and may write to its former or "
+          "present data: " +
+          names_text(others, 10));
     // The wait may have been long. A restore whose user has given up meanwhile must not replace anything.
     if (auto received = client.try_receive(); !received) return fail(received.error());
     return {};
@@ -133,8 +140,9 @@ Result<TarTotals> send_data_folder(ArchiveSession& session, const std::string& p
   const auto no_data = [&] { return fail(Errc::not_found, path + " is empty; check --node"); };
   if (launcher::has_files(path) == false) return no_data();
   Result<void> ready = session.client.send(Value{{"op", "begin"}, {"size", estimate_data_size(path)}});
-  if (ready && !is_live) ready = session.stop_copy();
+  if (ready && !is_live) ready = session.stop_copy(path);
   if (!ready) return fail(ready.error());
+  const DataStamp before = is_live ? DataStamp() : stamp_of_data(path);
   const auto send = [&](std::string_view bytes) -> Result<void> {
     Result<void> sent = session.client.send(Channel::Type::data, bytes);
     if (sent || sent.error().code() != Errc::timeout) return sent;
@@ -143,6 +151,9 @@ Result<TarTotals> send_data_folder(ArchiveSession& session, const std::string& p
   Result<TarTotals> totals = write_folder_tar(folder.get(), send, session.tar_options());
   if (!totals) return totals;
   if (totals->entries == 0) return no_data();
+  if (const DataStamp after = is_live ? DataStamp() : stamp_of_data(path); after.digest != before.digest)
+    return fail(Errc::conflict, "the data has changed although the copy was stopped (the newest entry is " +
+                                    after.newest + "); end whatever writes there, or use --live");
   if (auto ended = session.client.send(Channel::Type::end); !ended) return fail(ended.error());
   return totals;
 }
@@ -193,7 +204,7 @@ int serve_restore(TaskContext& task) {
                                              launcher::restore_folder_name))
           : receive_data_folder(session, *folder);
   if (totals)
-    if (auto stopped = session.stop_copy(); !stopped) totals = fail(stopped.error());
+    if (auto stopped = session.stop_copy(data_path_of(task)); !stopped) totals = fail(stopped.error());
   std::string former;
   if (totals) {
     const Result<void> exchanged = folder->exchange();

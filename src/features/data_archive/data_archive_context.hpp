@@ -6,12 +6,14 @@
 
 namespace p2p {
 
+class DeployedData;
 class Maintenance;
 class Placements;
 
 struct DataArchiveContext : NodeContext {
   const Provided<Placements>& placements;
   const Provided<Maintenance>& maintenance;
+  const Provided<DeployedData>& deployed_data;
 };
 
 }  // namespace p2p

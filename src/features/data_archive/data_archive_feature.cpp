@@ -41,6 +41,7 @@ class DataArchiveFeature final : public Feature {
   [[nodiscard]] Result<void> load() { return restores_.load(); }
 
   void tick() override { restores_.tick(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return restores_.problems(); }
   void begin_stop() override {
     while (!transfers_.empty())
       transfers_.begin()->second->abandon(Error(Errc::unavailable, "the node is stopping"));

@@ -4,6 +4,7 @@
 //   data_transfer        the copy's   stops the copy when the task asks for it, and starts it again
 //   unfinished_restores  the copy's   keeps a copy stopped until an interrupted restore has been settled
 //   archive_tasks        a task       streams the archive, under the service's account
+//   data_writers         a task       notices other users of the data folder
 //   restore_folder       a task       exchanges the contents of the data folder
 #pragma once
 

@@ -1,9 +1,11 @@
 #include "data_archive/data_transfer.hpp"
 
 #include "base/text/cut_text.hpp"
+#include "feature/deployed_data.hpp"
 #include "feature/placements.hpp"
 #include "hosting/services_folder.hpp"
 #include "model/error_table.hpp"
+#include "model/hold_reasons.hpp"
 
 namespace p2p {
 namespace {
@@ -21,14 +23,16 @@ bool is_up_or_starting(const DataArchiveContext& node, const std::string& folder
 }
 
 bool is_in_rollout(const DataArchiveContext& node, const std::string& folder) {
-  return node.placements->is_rolling(folder) && is_up_or_starting(node, folder);
+  return node.deployed_data->is_releasing(folder) ||
+         (node.placements->is_rolling(folder) && is_up_or_starting(node, folder));
 }
 
 }  // namespace
 
 Result<void> check_may_stop(const DataArchiveContext& node, const std::string& folder) {
   if (is_in_rollout(node, folder))
-    return fail(Errc::conflict, folder + ": a rollout is running; try again when it has ended");
+    return fail(Errc::conflict,
+                folder + ": a rollout or its release command is running; try again when it has ended");
   const ServiceSlot* const slot = node.services.find_folder(folder);
   if (slot == nullptr || slot->running == nullptr || !(slot->pending || slot->update_reason)) return {};
   return fail(Errc::conflict, folder +
@@ -116,8 +120,7 @@ void DataTransfer::begin_stop() {
     return respond(fail(possible.error()));
   }
   has_stopped_copy_ = is_up_or_starting(node_, order_.folder);
-  node_.services_folder.hold(order_.folder, is_restore() ? "stopped while its data is being restored"
-                                                         : "stopped while its data is being backed up");
+  node_.services_folder.hold(order_.folder, is_restore() ? held_for_restore : held_for_backup);
   enter(Phase::stopping);
 }
 
@@ -142,6 +145,7 @@ void DataTransfer::finish(const Value& report) {
   has_failed_ = report["error"].is_string();
   if (has_failed_) event_.params.set("error", cut_text(report["error"].as_string(), max_recorded_error));
   restores_.forget(order_.folder);
+  if (is_restore() && !has_failed_) restores_.await_move(order_.folder);
   node_.services_folder.release(order_.folder);
   const bool is_start_awaited = has_stopped_copy_ || (is_restore() && !has_failed_);
   if (is_start_awaited) return enter(Phase::starting);

@@ -3,7 +3,9 @@
 #include <sstream>
 
 #include "channel/channel_host.hpp"
+#include "feature/deployed_data.hpp"
 #include "hosting/services_folder.hpp"
+#include "model/hold_reasons.hpp"
 #include "model/method_path.hpp"
 #include "model/value_text.hpp"
 
@@ -11,6 +13,9 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::seconds pause_between_recoveries{10};
+/// After the second time, the administrator has presumably decided against the move.
+constexpr std::chrono::seconds time_for_move{10};
+constexpr std::chrono::hours missing_move_is_listed_for{24};
 
 }  // namespace
 
@@ -50,11 +55,26 @@ void UnfinishedRestores::recover(const std::string& folder) {
   const auto found = restores_.find(folder);
   if (found == restores_.end()) return;
   found->second.recover_at = node_.clock.now();
-  if (found->second.stage == Stage::replacing)
-    node_.services_folder.hold(folder, "stopped until an interrupted restore has been completed or undone");
+  if (found->second.stage == Stage::replacing) node_.services_folder.hold(folder, held_for_recovery);
+}
+
+std::vector<FeatureProblem> UnfinishedRestores::problems() const {
+  std::vector<FeatureProblem> all;
+  const std::string& self = node_.facts.node_id;
+  for (const auto& [folder, restore] : restores_)
+    if (!restore.failure.empty())
+      all.push_back(make_problem(ProblemCode::restore_unsettled, {folder, self, restore.failure}));
+  for (const auto& [folder, at] : restored_at_)
+    if (node_.clock.now() - at > time_for_move)
+      all.push_back(make_problem(ProblemCode::restore_not_moved, {folder, self}));
+  return all;
 }
 
 void UnfinishedRestores::tick() {
+  std::erase_if(restored_at_, [this](const auto& each) {
+    return !node_.deployed_data->stays_elsewhere(each.first) ||
+           node_.clock.now() - each.second > missing_move_is_listed_for;
+  });
   if (node_.is_stopping || !node_.services_folder.first_scan_done()) return;
   for (auto& [folder, restore] : restores_) {
     if (!restore.recover_at || *restore.recover_at > node_.clock.now()) continue;
@@ -105,7 +125,7 @@ void UnfinishedRestores::end_recovery(const std::string& folder, const Result<Va
   }
   node_.log.error("Data", "{}: an interrupted restore cannot be completed or undone: {}; retrying", folder,
                   reason);
-  node_.services_folder.hold(folder, "an interrupted restore cannot be completed or undone: " + reason);
+  restore.failure = reason;
   restore.recover_at = node_.clock.now() + pause_between_recoveries;
 }
 

@@ -39,11 +39,15 @@ class UnfinishedRestores {
   /// The restore's task has gone. If it was replacing the data, the service is held until the folder is settled.
   void recover(const std::string& folder);
   [[nodiscard]] bool is_unfinished(const std::string& folder) const { return restores_.contains(folder); }
+  /// A restore has succeeded. If the copy is elsewhere, the client still has to move it.
+  void await_move(const std::string& folder) { restored_at_[folder] = node_.clock.now(); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const;
 
  private:
   struct Restore {
     Stage stage = Stage::receiving;
     std::optional<Instant> recover_at;  // none while a task is at work
+    std::string failure;                // of the last recovery
     std::optional<Channel> task;
     std::optional<FdWatch> watch;
   };
@@ -57,6 +61,7 @@ class UnfinishedRestores {
   DataArchiveContext& node_;
   Loop& loop_;
   std::map<std::string, Restore> restores_;
+  std::map<std::string, Instant> restored_at_;  // of those whose copy is elsewhere
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -7,6 +7,7 @@
 #include "deploy/changes/copy_changes.hpp"
 #include "deploy/changes/deployment_changes.hpp"
 #include "deploy/data/data_ledger.hpp"
+#include "deploy/data/data_lookup.hpp"
 #include "deploy/data/data_warnings.hpp"
 #include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
@@ -133,22 +134,27 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, co
   const bool runs = slot->status == ServiceStatus::running && slot->running != nullptr &&
                     slot->order == ServiceSlot::Order::run;
   const bool is_stopped = slot->order == ServiceSlot::Order::disable;
-  // While a disabled copy starts again, its slot still has Order::disable and the old reason.
-  const bool is_returning = slot->status == ServiceStatus::starting;
+  const bool may_start = slot->lease == ServiceSlot::Lease::none && !node.loader.is_disabled(name);
+  const bool is_on_hold = node.loader.is_held(name) && !node.loader.is_disabled(name);
+  // While a stopped copy is loaded and starts again, its slot still has Order::disable and the old reason.
+  const bool is_returning = slot->status == ServiceStatus::starting ||
+                            (is_stopped && may_start && !is_on_hold && node.loader.is_busy(name));
   const bool was_stopped =
       slot->reason && (slot->reason->step == "disabled" || slot->reason->step == "standby");
-  loaded.facts = {.runs = runs,
-                  .is_disabled = is_stopped && !is_returning && slot->lease == ServiceSlot::Lease::none,
-                  .is_blocked = slot->activity == ServiceSlot::Activity::waiting && slot->has_waited_long,
-                  .awaits_lease = !is_stopped && slot->lease == ServiceSlot::Lease::awaited,
-                  .lacks_variable = !runs && slot->reason && slot->reason->step == "vars",
-                  .has_failed = slot->reason && !(is_returning && was_stopped),
-                  .has_passed_check = node.health.has_passed(slot->service),
-                  .is_warming_up = node.health.is_warming_up(slot->service),
-                  .is_unhealthy = node.health.health_of(slot->service) == Health::unhealthy};
+  loaded.facts = {
+      .runs = runs,
+      .is_disabled = is_stopped && !is_on_hold && !is_returning && slot->lease == ServiceSlot::Lease::none,
+      .is_blocked = slot->activity == ServiceSlot::Activity::waiting && slot->has_waited_long,
+      .awaits_lease = !is_stopped && slot->lease == ServiceSlot::Lease::awaited,
+      .lacks_variable = !runs && slot->reason && slot->reason->step == "vars",
+      .has_failed = slot->reason && !(is_returning && was_stopped),
+      .has_passed_check = node.health.has_passed(slot->service),
+      .is_warming_up = node.health.is_warming_up(slot->service),
+      .is_unhealthy = node.health.health_of(slot->service) == Health::unhealthy,
+      .is_on_hold = is_on_hold};
   if (runs)
     loaded.detail = node.health.last_failure(slot->service);
-  else if (is_returning && was_stopped)
+  else if (is_returning && was_stopped && !is_on_hold)
     loaded.detail = slot->step;
   else if (is_stopped)
     loaded.detail = slot->disabled_reason;
@@ -238,6 +244,7 @@ class DeployFeature final : public Feature {
         data_ledger_(node, table_, data_),
         fleet_(node, table_, keeper_, data_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
+        data_lookup_(node, table_, fleet_, store),
         local_(node, table_, fleet_, keeper_),
         releases_(node, table_, keeper_, store, versions_.fetches()),
         stateful_starts_(node, table_, fleet_, keeper_),
@@ -256,7 +263,9 @@ class DeployFeature final : public Feature {
     versions_.start();
   }
 
-  [[nodiscard]] DeployInterfaces interfaces() { return {placements_, reservations_, drainer_, keeper_}; }
+  [[nodiscard]] DeployInterfaces interfaces() {
+    return {placements_, reservations_, drainer_, keeper_, data_lookup_};
+  }
   [[nodiscard]] DeploymentChanges& changes() { return changes_; }
   [[nodiscard]] CopyChanges& copy_changes() { return copy_changes_; }
   [[nodiscard]] DeploymentReader& reader() { return reader_; }
@@ -352,6 +361,7 @@ class DeployFeature final : public Feature {
   DataLedger data_ledger_;
   FleetView fleet_;
   PlacementLookup placements_;
+  DataLookup data_lookup_;
   LocalServices local_;
   LocalReleases releases_;
   StatefulStarts stateful_starts_;

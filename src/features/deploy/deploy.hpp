@@ -13,6 +13,7 @@
 namespace p2p {
 
 class CopyChanges;
+class DeployedData;
 class DeploymentChanges;
 class DeploymentReader;
 
@@ -22,6 +23,7 @@ struct DeployInterfaces {
   Maintenance& maintenance;
   NodeDrain& drain;
   StoreProblems& store_problems;
+  DeployedData& data;
 };
 
 struct InstalledDeploy {

@@ -112,7 +112,8 @@ void OpenShells::start(const ChannelRequest& request, const std::string& service
                    .descriptors = *std::move(descriptors),
                    .is_by_rule = request.is_by_rule()};
   if (!service.empty()) {
-    task.service = TaskService{service};
+    // The choice of a machine for a client that has named none leaves out those whose data is missing.
+    task.service = TaskService{.name = service, .may_fill_lost_data = true};
     done = with_deadline(node_, service, std::move(done));
   }
   node_.channels.start_task(std::move(task), std::move(done));

@@ -39,8 +39,9 @@ RunningShell::RunningShell(Parts parts) : parts_(std::move(parts)), heard_at_(pa
   for (const std::string& secret : parts_.service->secrets) mask_.add(secret);
 }
 
-void RunningShell::run(Channel first) {
+void RunningShell::run(Channel first, const std::string& warning) {
   welcome(std::move(first));
+  if (!warning.empty()) pass_on("warning: " + warning + "\r\n", false);
   while (end_ == End::none) {
     write_input();
     send();

@@ -32,7 +32,7 @@ class RunningShell {
   explicit RunningShell(Parts parts);
 
   /// `first`: the client that has opened the shell, after its first message.
-  void run(Channel first);
+  void run(Channel first, const std::string& warning = {});
 
  private:
   enum class End { none, closed, abandoned, revoked, login_expired, terminated };

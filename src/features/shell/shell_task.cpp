@@ -39,6 +39,13 @@ Result<ShellProcess> start_shell(TaskContext& task, Recorder& recorder) {
   return ShellProcess::start(task.user, *term, size, !task.service);
 }
 
+std::string warning_of_service(const TaskContext& task) {
+  constexpr std::string_view prefix = "P2P_WARNING=";
+  for (const std::string& variable : task.user.environment)
+    if (task.service && variable.starts_with(prefix)) return variable.substr(prefix.size());
+  return {};
+}
+
 }  // namespace
 
 int serve_shell(TaskContext& task) {
@@ -57,7 +64,7 @@ int serve_shell(TaskContext& task) {
                       .signals = signals,
                       .clock = task.clock,
                       .service = task.service ? &*task.service : nullptr});
-  shell.run(std::move(task.channel));
+  shell.run(std::move(task.channel), warning_of_service(task));
   return 0;
 }
 

@@ -39,8 +39,12 @@ struct TaskService {
   /// A folder with the files of another version, which the node can read. Empty: the installed version.
   std::string other_version{};
   /// The task gets only the account and DATA_DIR, so the service's files and variables may be missing or broken. Where there
-  /// is no data yet, service.toml decides the account if it can be read; otherwise `isolation = "auto"` is assumed.
+  /// is no data yet, the installed or deployed service.toml decides the account. Only such a task starts while the service is
+  /// held for a backup or restore.
   bool needs_only_data = false;
+  /// An administrator has chosen this very machine. The task then starts even if a stateful copy awaits its lost data, and gets
+  /// the variable P2P_WARNING.
+  bool may_fill_lost_data = false;
   /// Lets ChannelHost::kill_task find it, also after a restart of the node. Two tasks never have the same one; 0: none.
   std::uint32_t number = 0;
   /// Is asked when the slow part of the start is over. If it returns true, the start fails.

@@ -267,6 +267,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/peer/stores/relayed", "-----y"},
     {"POST", "/peer/deployments/data", "-----y"},
     {"POST", "/peer/deployments/version", "-----y"},
+    {"POST", "/peer/deployments/data-place", "-----y"},
     {"POST", "/peer/deployments/relayed", "-----y"},
     {"POST", "/peer/deployments", "-----y"},
     {"POST", "/admin/services/{name}/reload", "---yy-"},

@@ -135,7 +135,8 @@ void HostProcess::count_dropped(std::int64_t lines) {
 }
 
 void HostProcess::on_output(LogLevel level, std::string_view written) {
-  const std::string line = log_.masked(without_terminal_codes(written));  // a code may have divided a secret
+  // A secret may contain a code, or a code may have divided it.
+  const std::string line = log_.masked(without_terminal_codes(log_.masked(std::string(written))));
   if (level == LogLevel::warn) remember_line(line);
   if (uses_stated_levels_) level = stated_level(line).value_or(level);
   if (log_.enabled(level) && may_log()) log_.write_unfiltered(level, logger_, line);

@@ -1,5 +1,7 @@
 #include "runner/child_runner.hpp"
 
+#include <array>
+
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -70,6 +72,19 @@ Result<int> run_as_child(const std::string& directory, const std::string& socket
   const pid_t guard = ::getpid(), host = ::fork();
   if (host < 0) return system_failure("process", "fork");
   return host == 0 ? host_program(guard, handled, place, socket) : guard_host(host, handled, place);
+}
+
+/// The node waits only for the first process, and then kills its group. So that waits until the second has left the group.
+Result<void> leave_node() {
+  std::array<int, 2> has_left{};
+  if (::pipe2(has_left.data(), O_CLOEXEC) != 0) return system_failure("process", "pipe");
+  const pid_t child = ::fork();
+  if (child < 0) return system_failure("process", "fork");
+  if (child == 0) (void)::setsid();
+  ::close(has_left[1]);
+  if (char nothing = 0; child > 0) ::_exit(static_cast<int>(::read(has_left[0], &nothing, 1)));
+  ::close(has_left[0]);
+  return {};
 }
 
 }  // namespace p2p

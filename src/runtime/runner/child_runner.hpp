@@ -11,4 +11,7 @@ namespace p2p {
 /// Returns an exit status, in both processes.
 [[nodiscard]] Result<int> run_as_child(const std::string& directory, const std::string& socket);
 
+/// For the runner of a task, which outlives the node. Returns in a new process that is not the node's child; this one exits.
+[[nodiscard]] Result<void> leave_node();
+
 }  // namespace p2p

@@ -36,6 +36,9 @@ bool is_core_dump(const fs::path& file) {
   return head.starts_with(ELFMAG) && header.e_type == ET_CORE;
 }
 
+constexpr CrashReportKind crash_report_kinds[] = {{"crash report", &is_jvm_report, 5},
+                                                  {"core dump", &is_core_dump, 1}};
+
 /// Sorted by name.
 std::vector<fs::path> crash_reports_in(const fs::path& folder, const CrashReportKind& kind) {
   std::vector<fs::path> files;
@@ -61,13 +64,24 @@ std::error_code move_crash_report(const fs::path& from, const fs::path& to) {
 
 }  // namespace
 
-std::string keep_crash_reports(const std::string& directory, const std::string& folder) {
-  constexpr CrashReportKind kinds[] = {{"crash report", &is_jvm_report, 5}, {"core dump", &is_core_dump, 1}};
-  const auto now = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+CrashFiles crash_files_in(const std::string& directory) {
+  CrashFiles files;
+  std::error_code ignored;
+  for (const CrashReportKind& kind : crash_report_kinds)
+    for (const fs::path& file : crash_reports_in(directory, kind))
+      files[file] = fs::last_write_time(file, ignored);
+  return files;
+}
+
+std::string keep_crash_reports(const std::string& directory, const CrashFiles& before,
+                               const std::string& folder, WallTime at) {
+  const auto now = at.time_since_epoch() / std::chrono::milliseconds(1);
   std::string text;
-  for (const CrashReportKind& kind : kinds) {
+  std::error_code ignored;
+  for (const CrashReportKind& kind : crash_report_kinds) {
     std::string outcome;
     for (const fs::path& file : crash_reports_in(directory, kind)) {
+      if (before.contains(file) && before.at(file) == fs::last_write_time(file, ignored)) continue;
       const fs::path kept = fs::path(folder) / fmt::format("{}-{}", now, file.filename().string());
       const std::error_code error = move_crash_report(file, kept);
       outcome = error ? fmt::format("could not be kept in {}: {}", folder, error.message())
@@ -76,8 +90,8 @@ std::string keep_crash_reports(const std::string& directory, const std::string& 
     if (outcome.empty()) continue;
     text += fmt::format("; its {} {}", kind.noun, outcome);
     const std::vector<fs::path> all = crash_reports_in(folder, kind);
-    std::error_code ignored;  // the next crash tries again
-    for (std::size_t i = 0; i + kind.max_kept < all.size(); ++i) fs::remove(all[i], ignored);
+    for (std::size_t i = 0; i + kind.max_kept < all.size(); ++i)
+      fs::remove(all[i], ignored);  // the next crash tries again
   }
   return text;
 }

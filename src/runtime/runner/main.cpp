@@ -2,7 +2,6 @@
 // p2p_runner --program FOLDER SOCKET: started by the node, as the host of a program that shares its account.
 // p2p_runner --task FOLDER: started by the node with a socket as its input, for a task of a service that shares its account.
 // p2p_runner --unpack FOLDER: started by the runner, with an archive as its input.
-#include <array>
 #include <csignal>
 #include <cstdio>
 #include <string>
@@ -55,16 +54,8 @@ Result<void> serve_in_unit(const std::string& socket, const std::string& node_ui
   return serve_node(*std::move(node), folder);
 }
 
-/// The node waits only for the first process, and then kills its group. So that waits until the second has left the group.
 Result<void> serve_in_background(const std::string& folder) {
-  std::array<int, 2> has_left{};
-  if (::pipe2(has_left.data(), O_CLOEXEC) != 0) return system_failure("process", "pipe");
-  const pid_t child = ::fork();
-  if (child < 0) return system_failure("process", "fork");
-  if (child == 0) (void)::setsid();
-  ::close(has_left[1]);
-  if (char nothing = 0; child > 0) ::_exit(static_cast<int>(::read(has_left[0], &nothing, 1)));
-  ::close(has_left[0]);
+  if (auto left = leave_node(); !left) return left;
   UniqueFd node(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
   const UniqueFd nothing(::open("/dev/null", O_RDWR | O_CLOEXEC));
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) (void)::dup2(nothing.get(), fd);

@@ -7,7 +7,6 @@
 
 #include "base/processes/signal_text.hpp"
 #include "host/group_usage.hpp"
-#include "runner/crash_reports.hpp"
 #include "runner/descendants.hpp"
 
 namespace p2p {
@@ -122,6 +121,7 @@ Result<void> ProgramHost::start(const Value& greeting) {
   if (!command) return fail(command.error());
   const Result<ProgramOutput::Pipes> pipes = output_.open();
   if (!pipes) return fail(pipes.error());
+  packaged_reports_ = crash_files_in(place_.directory);
   const Result<pid_t> pid = start_program(*command, (*pipes)[0].get(), (*pipes)[1].get());
   if (!pid) return fail(pid.error());
   pid_ = *pid;
@@ -236,7 +236,9 @@ void ProgramHost::end(const Error& why) {
   place_.remove_secrets();
   release_output({});
   const bool keeps_reports = pid_ > 0 && !order_.crash_dir.empty();
-  const std::string reports = keeps_reports ? keep_crash_reports(place_.directory, order_.crash_dir) : "";
+  const std::string reports = keeps_reports ? keep_crash_reports(place_.directory, packaged_reports_,
+                                                                 order_.crash_dir, loop_.clock().wall())
+                                            : "";
   if (!reports.empty() && shutdown_id_) output_.warn(name() + " has stopped" + reports);
   output_.finish();
   report_dropped_output();

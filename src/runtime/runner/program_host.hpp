@@ -8,6 +8,7 @@
 #include <set>
 
 #include "host/host_channel.hpp"
+#include "runner/crash_reports.hpp"
 #include "runner/program_check.hpp"
 #include "runner/reload_signal.hpp"
 #include "runner/traffic_watch.hpp"
@@ -70,6 +71,7 @@ class ProgramHost final : private HostListener {
   std::unique_ptr<ProgramCheck> check_;
   std::string last_check_ = "it has not responded";
   Instant started_at_{};
+  CrashFiles packaged_reports_;
   pid_t pid_ = 0;
   std::optional<int> status_;
   std::optional<Error> start_failure_;

@@ -140,6 +140,7 @@ ROUTES = [
     ("POST", "/peer/stores/relayed", "node"),
     ("POST", "/peer/deployments/data", "node"),
     ("POST", "/peer/deployments/version", "node"),
+    ("POST", "/peer/deployments/data-place", "node"),
     ("POST", "/peer/deployments/relayed", "node"),
     ("POST", "/peer/deployments", "node"),
     ("GET", "/config", "admin"),

@@ -1,5 +1,6 @@
 #include "service_layer/status/problem_advice.hpp"
 
+#include "model/hold_reasons.hpp"
 #include "model/problems/problem_table.hpp"
 #include "model/problems/var_advice.hpp"
 #include "service_layer/status/problem_fixes.hpp"
@@ -7,12 +8,14 @@
 namespace p2p {
 namespace {
 
-/// A stopped copy has the same code as a failed one, but refuses a reload. No action starts one that waits for its lease.
+/// A stopped copy has the same code as a failed one, but refuses a reload. No action starts one that waits for its lease, or
+/// for a backup or restore.
 void advise_on_stopped_copies(Problem& problem, const ProblemList& list) {
   const ProblemRow* const row = row_of_problem(problem, list);
   if (row == nullptr || row->state.status != "stopped") return;
   problem.actions.clear();
-  if (const auto& failure = row->state.reason.failure; !failure || failure->step != "standby")
+  const auto& failure = row->state.reason.failure;
+  if (!failure || (failure->step != "standby" && !names_hold(failure->message)))
     problem.actions.emplace_back("enable");
 }
 

@@ -66,6 +66,8 @@ enum class ProblemCode : std::uint8_t {
   stateful_copy_away,
   stateful_data_missing,
   stateful_copy_killed,
+  restore_unsettled,
+  restore_not_moved,
   data_lost,
   data_left_behind,
   store_damaged,

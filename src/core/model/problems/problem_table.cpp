@@ -240,6 +240,19 @@ constexpr ProblemType all[]{
      .names = &ProblemScope::service, .subject = "the stop of {0}", .text = "{0}: {1}",
      .meaning = "In the last ten minutes, a stateful copy did not stop in time and was killed.",
      .remedy = "Check its data. Raise `timeouts.stop`, or correct `program.stop_signal`."},
+    {.code = restore_unsettled, .name = "restore_unsettled", .kind = "folder", .names = &ProblemScope::service,
+     .subject = "the interrupted restore of {0}",
+     .text = "{0}: it stays stopped on {1}, because an interrupted restore cannot be completed or undone: {2}; remove that "
+         "cause on the machine, and the node tries again within 10 s",
+     .meaning = "The data folder may have only a part of the former or the restored files. The rest is in `DATA_DIR/.p2p-restore`.",
+     .remedy = "Remove the cause, such as a full disk. Or, as root on that machine, move everything out of the data folder, "
+         "including `.p2p-restore`, and then restore again."},
+    {.code = restore_not_moved, .name = "restore_not_moved", .kind = "folder", .is_warning = true,
+     .names = &ProblemScope::service, .subject = "the move of {0}",
+     .text = "{0}: its data was restored on {1}, but its copy has not moved there; repeat the restore, or finish it with "
+         "`p2p_admin service move {0} --node {1}`",
+     .meaning = "A restore on another machine was interrupted before the move. It is listed for a day, or until that node restarts.",
+     .remedy = "Move the copy. If it has written data since the backup, make a new backup and restore that instead."},
     {.code = data_lost, .name = "data_lost", .kind = "deployment", .is_warning = true, .is_of_cluster = true,
      .names = &ProblemScope::service, .subject = "{0} has started without its data",
      .text = "{0} has started without its data: its data folder on {1} was empty; the data is on the former disk or "

@@ -11,10 +11,10 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
   for (const Deployment& deployment : table.deployments) {
     const ServiceReport report = node_.report(deployment.service);
     if (report.readiness() == Readiness::disabled) continue;
-    const bool is_held = deployment.epochs.contains(node_.id);
-    if (is_held && !deployment.is_stateful())
+    const bool has_epoch = deployment.epochs.contains(node_.id);
+    if (has_epoch && !deployment.is_stateful())
       services_.try_emplace(deployment.service, Leaving{now, deployment.canaries.contains(node_.id)});
-    has_services = has_services || is_held || report.is_up || !report.wanted.empty();
+    has_services = has_services || has_epoch || report.is_up || !report.wanted.empty();
   }
   if (phase_ == Phase::drained || (phase_ == Phase::beginning && has_earlier_outcome(table, now)))
     return std::nullopt;
@@ -100,23 +100,23 @@ std::string Drain::lingering_program(const DeploymentTable& table, Instant now) 
 
 NodeDrain::Move Drain::move_of(const Deployment& deployment, const Leaving& leaving, Instant now) const {
   const std::optional<CopyMove> noted = deployment.move_of(node_.id);
-  const bool is_held = deployment.epochs.contains(node_.id);
+  const bool has_epoch = deployment.epochs.contains(node_.id);
   const auto age = now - leaving.since;
   NodeDrain::Move move{.service = deployment.service, .nodes = deployment.select.exact_ids()};
   if (noted == CopyMove::stuck)
     move.obstacle = "no other matching machine can run it";
-  else if (is_held && !noted && age > longest_unnoticed && std::ranges::count(move.nodes, node_.id) > 0)
+  else if (has_epoch && !noted && age > longest_unnoticed && std::ranges::count(move.nodes, node_.id) > 0)
     move.obstacle = "the coordinator has not placed a replacement";
-  else if ((is_held || noted) && age > RolloutWatch::longest_start + deployment.extra_time())
+  else if ((has_epoch || noted) && age > RolloutWatch::longest_start + deployment.extra_time())
     move.obstacle = "its replacement has not started";
-  else if (is_held && phase_ == Phase::drained && noted == CopyMove::moving)
+  else if (has_epoch && phase_ == Phase::drained && noted == CopyMove::moving)
     move.obstacle = leaving.obstacle;
-  move.is_moving = move.obstacle.empty() && (is_held || noted || node_.is_removing(deployment.service));
+  move.is_moving = move.obstacle.empty() && (has_epoch || noted || node_.is_removing(deployment.service));
   move.is_program = !deployment.live_programs().empty();
   move.is_stopping = move.is_moving && node_.report(deployment.service).is_stopping;
   // An exclusive copy returns if its successor does not work.
   move.is_needed =
-      move.is_moving && (noted ? noted == CopyMove::moving || deployment.is_exclusive() : is_held);
+      move.is_moving && (noted ? noted == CopyMove::moving || deployment.is_exclusive() : has_epoch);
   move.is_moving = move.is_moving || phase_ != Phase::drained;  // no outcome before the node is drained
   return move;
 }

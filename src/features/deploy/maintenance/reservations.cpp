@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "deploy/reports/service_report.hpp"
+
 namespace p2p {
 namespace {
 
@@ -82,6 +84,12 @@ bool judge_stopped_copies(const ServiceCopies& service, const std::set<std::stri
   clearance.last_copies.insert(service.service);
   hold_back(clearance, awaits_report ? Verdict::pending : Verdict::blocked, losses.front().text());
   return true;
+}
+
+bool is_copy_on_hold(const KnownCopy& copy) {
+  static const std::string reason =
+      ServiceReport{.service = {}, .stated_readiness = Readiness::on_hold}.unready_reason();
+  return copy.reason.starts_with(reason);
 }
 
 }  // namespace
@@ -264,7 +272,13 @@ Clearance Reservations::prospect(const ServiceCopies& service, const MachineClai
 void Reservations::judge(const ReservationRequest& request, const MachineClaim& claim, Availability& copies,
                          Clearance& clearance) const {
   const bool reboots = claim.kind == ClaimKind::reboot || claim.kind == ClaimKind::unasking_reboot;
+  const bool ends_node = reboots || (claim.kind == ClaimKind::restart && !request.is_change);
   for (ServiceCopies& service : copies.services) {
+    // A backup or restore ends with its node, whatever other copies there are.
+    for (const KnownCopy& copy : service.copies)
+      if (ends_node && is_copy_on_hold(copy) && takes_down(claim, copy.node))
+        hold_back(clearance, Verdict::wait,
+                  fmt::format("{} on {}: {}", service.service, copy.node, copy.reason));
     if (claim.kind == ClaimKind::restart && service.outlives_nodes) continue;
     // The node may not have received the table in which the move begins.
     if (claim.kind == ClaimKind::drain && std::ranges::count(service.moving_from, claim.node) > 0)

@@ -50,6 +50,17 @@ TEST_F(ReservedMachines, the_second_job_or_drain_waits_until_the_first_has_relea
   EXPECT_THAT(later.warnings, testing::IsEmpty());
 }
 
+TEST_F(ReservedMachines, a_reboot_waits_for_a_backup_although_another_copy_is_ready) {
+  const ServiceReport report{
+      .service = "shop", .stated_readiness = Readiness::on_hold, .readiness_detail = "backup"};
+  shop().copies[0] = {"a", KnownCopy::State::starting, report.unready_reason()};
+  const Clearance waiting = claim("one", {"a", reboot});
+  EXPECT_EQ(waiting.verdict, wait);
+  EXPECT_EQ(waiting.obstacle, "shop on a: it is on hold: backup");
+  shop().copies[0] = {"a"};
+  EXPECT_EQ(claim("one", {"a", reboot}).verdict, granted);
+}
+
 TEST_F(ReservedMachines, nothing_counts_on_a_copy_that_a_change_is_stopping) {
   EXPECT_EQ(disable("a").verdict, granted);
   EXPECT_EQ(disable("b").verdict, pending);

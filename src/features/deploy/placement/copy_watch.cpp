@@ -179,12 +179,12 @@ bool CopyWatch::note_report(const Deployment& deployment, const FleetNode& node,
     held.down_since.reset();
   }
   // The rollout decides about a version that does not start.
-  if (is_up || deployment.is_rolling() || readiness == Readiness::disabled)
+  if (is_up || deployment.is_rolling() || readiness == Readiness::disabled || readiness == Readiness::on_hold)
     held.down_since = held.failed_at = std::nullopt;
   return is_up;
 }
 
-/// The state of a copy that is deselected, disabled, drained or being stopped, whatever its health. None for other copies.
+/// The state of a copy that is deselected, disabled, drained, on hold or being stopped, whatever its health. None for other copies.
 std::optional<CopySite::State> CopyWatch::judge_withdrawn(const Deployment& deployment, const FleetNode& node,
                                                           const Held& held) const {
   const Copies& copies = *deployment.copies;
@@ -194,6 +194,7 @@ std::optional<CopySite::State> CopyWatch::judge_withdrawn(const Deployment& depl
   if (node.drain != DrainStage::none) return node.drain == DrainStage::idle ? State::idle : State::leaving;
   if (is_being_stopped(deployment, node.id))
     return failures_.contains(node.id) ? State::failed : State::stopping;
+  if (held.readiness == Readiness::on_hold) return State::unready;
   return std::nullopt;
 }
 
@@ -329,7 +330,7 @@ void CopyWatch::judge_replacements(const Deployment& deployment, Sites& sites, I
     const Held& held = held_.at(site.id);
     site.is_replacement = true;
     if (must_be_ready && (site.state == State::unready || site.state == State::ailing) &&
-        held.readiness != Readiness::disabled)
+        held.readiness != Readiness::disabled && held.readiness != Readiness::on_hold)
       site.state = now - held.since >= longest_failure ? State::failed : State::starting;
   }
 }

@@ -7,6 +7,7 @@
 #include "base/threads/pool_job.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/releases/release_watch.hpp"
+#include "hosting/service_loader.hpp"
 #include "hosting/settings/service_toml.hpp"
 
 namespace p2p {
@@ -118,17 +119,30 @@ void LocalReleases::unpack(Run& run) {
       [this, &run](Result<std::vector<std::string>> command) {
         if (!command) return end_unstarted(run, command.error().message());
         run.command = *std::move(command);
-        run.phase = Phase::ready;
-        run.ready_at = node_.clock.now();
-        run.report.ticket = fmt::format("{:016x}", node_.random.next());
-        keeper_.set_release(run.service, run.report);
+        run.phase = Phase::unpacked;
+        offer_ticket(run);
       });
+}
+
+/// A release command and a backup or restore never overlap:
+///
+///  1. A backup holds the service, and the table then assigns a release command to this node. It gets no ticket yet.
+///  2. The backup ends, and the command starts.
+///  3. The next backup does not hold the service while the table has the command as active.
+void LocalReleases::offer_ticket(Run& run) {
+  if (node_.loader.is_held(run.service)) return;
+  run.phase = Phase::ready;
+  run.ready_at = node_.clock.now();
+  run.report.ticket = fmt::format("{:016x}", node_.random.next());
+  keeper_.set_release(run.service, run.report);
 }
 
 void LocalReleases::advance(Run& run, const Deployment* deployment) {
   keeper_.set_release(run.service, run.report);
   const bool is_awaited = deployment != nullptr && deployment->awaits_release();
 
+  if (run.phase == Phase::unpacked)
+    return is_awaited ? offer_ticket(run) : end_unstarted(run, "the deployment was cancelled");
   if (run.phase == Phase::ready) {
     const bool is_recorded =
         deployment != nullptr && deployment->release->status == ReleaseRun::Status::running;

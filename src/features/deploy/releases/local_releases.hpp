@@ -41,7 +41,7 @@ class LocalReleases {
   void keep();
 
  private:
-  enum class Phase { unpacking, ready, starting, running, reading, ending, ended };
+  enum class Phase { unpacking, unpacked, ready, starting, running, reading, ending, ended };
   /// It is erased only in the phase `ended`, in which no callback refers to it.
   struct Run {
     std::string service;
@@ -60,6 +60,7 @@ class LocalReleases {
 
   void begin(const std::string& service, const ReleaseRun& assigned);
   void unpack(Run& run);
+  void offer_ticket(Run& run);
   /// `deployment` is null if the table no longer has the run as active.
   void advance(Run& run, const Deployment* deployment);
   [[nodiscard]] bool is_overdue(const Run& run) const;

@@ -102,6 +102,7 @@ bool ReleaseWatch::await_start(Deployment& deployment, const ReleaseRun* report,
   }
   const bool is_off = !can_run_release(look(run.node));
   if (is_off) heard_at_ = now;
+  if (report != nullptr && look(run.node).report.readiness() == Readiness::on_hold) since_ = now;
   if (const RolloutNode* const other =
           is_off && deployment.awaits_release() ? other_release_machine(deployment, look) : nullptr) {
     run.node = other->id;

@@ -15,17 +15,20 @@ enum class Readiness {
   lacks_store,
   unhealthy,
   failed,
-  disabled
+  disabled,
+  on_hold  ///< a backup or restore keeps it stopped; it then starts by itself
 };
 
 struct CopyFacts {
   bool runs = false, is_disabled = false, is_blocked = false, awaits_lease = false, lacks_variable = false;
   bool has_failed = false;  ///< in its last start, even if another one is under way
   bool has_passed_check = true, is_warming_up = false, is_unhealthy = false, is_cut_off_from_store = false;
+  bool is_on_hold = false;
 };
 
 [[nodiscard]] constexpr Readiness readiness_of(const CopyFacts& copy) {
   if (copy.is_disabled) return Readiness::disabled;
+  if (copy.is_on_hold) return Readiness::on_hold;
   if (copy.lacks_variable) return Readiness::lacks_variable;
   if (copy.awaits_lease) return Readiness::lacks_lease;
   if (!copy.runs && copy.has_failed) return Readiness::failed;
@@ -40,7 +43,7 @@ struct CopyFacts {
 /// Whether such a copy should become ready without help.
 [[nodiscard]] constexpr bool is_on_its_way(Readiness readiness) {
   return readiness == Readiness::starting || readiness == Readiness::warming_up ||
-         readiness == Readiness::lacks_lease;
+         readiness == Readiness::lacks_lease || readiness == Readiness::on_hold;
 }
 
 }  // namespace p2p

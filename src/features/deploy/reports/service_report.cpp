@@ -26,7 +26,8 @@ constexpr auto readiness_words =
                                    {"lacks_store", "it is cut off from its store"},
                                    {"unhealthy", "it is unhealthy"},
                                    {"failed", "it has failed"},
-                                   {"disabled", "it is disabled"}});
+                                   {"disabled", "it is disabled"},
+                                   {"on_hold", "it is on hold"}});
 
 /// A later release may know further causes.
 std::optional<Readiness> readiness_in(const Value& name) {

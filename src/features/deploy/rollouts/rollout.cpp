@@ -241,13 +241,14 @@ void RolloutWatch::judge_report(RolloutNode& node, const Deployment& deployment,
 }
 
 /// The node has failed if its service is not ready in time. The time starts again while the service warms up, waits for long
-/// calls or is being downloaded.
+/// calls, is on hold or is being downloaded.
 void RolloutWatch::judge_start_time(RolloutNode& node, const Deployment& deployment,
                                     const ServiceReport& report, Instant now) {
   const Rollout& rollout = deployment.rollout;
   const auto age = now - since_;
   const bool knows_it = is_about_rollout(report, deployment);
   if (knows_it && report.readiness() == Readiness::warming_up) warmed_at_[node.id] = now;
+  if (report.readiness() == Readiness::on_hold) warmed_at_[node.id] = now;
   if (knows_it && report.waits_for_calls) warmed_at_[node.id] = now;  // their timeouts limit that wait
   if (knows_it && report.is_recovering) warmed_at_[node.id] = now;    // its node limits each start
   if (knows_it && report.fetch_progress > 0 &&
@@ -269,7 +270,8 @@ bool RolloutWatch::finish_return(Deployment& deployment, const Look& look, Insta
   const auto needs_more_time = [&](const RolloutNode& node) {
     const NodeProgress progress = look(node.id);
     return progress.has_report &&
-           (progress.report.waits_for_calls || progress.report.readiness() == Readiness::warming_up);
+           (progress.report.waits_for_calls || progress.report.readiness() == Readiness::warming_up ||
+            progress.report.readiness() == Readiness::on_hold);
   };
   if (std::ranges::any_of(rollout.nodes, needs_more_time)) since_ = now;
   const bool is_late = now - since_ > longest_return + deployment.extra_time();

@@ -74,6 +74,18 @@ TEST(Rollout, the_wait_for_long_calls_counts_neither_against_a_start_nor_against
   EXPECT_EQ(fleet.rollout().status, RolloutStatus::rolled_back);
 }
 
+TEST(Rollout, waits_for_a_copy_that_is_on_hold) {
+  Fleet fleet({"a"});
+  ServiceReport& report = fleet.nodes["a"].report;
+  report.wanted = "new";
+  report.state = ServiceState::waiting;
+  report.stated_readiness = Readiness::on_hold;
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(fleet.advance(1h));
+  report.stated_readiness = Readiness::starting;
+  EXPECT_FALSE(fleet.advance(1min));
+  EXPECT_TRUE(fleet.advance(1h));
+}
+
 TEST(Rollout, waits_for_a_download_as_long_as_it_advances) {
   Fleet fleet({"a"});
   ServiceReport& report = fleet.nodes["a"].report;

@@ -12,13 +12,14 @@
 namespace p2p {
 namespace {
 
-/// A package that cannot be installed, a disabled copy, a missing lease and a node that is stopping say nothing about the version.
+/// A package that cannot be installed, a copy that is disabled or on hold, a missing lease and a node that is stopping say nothing about the version.
 bool is_trying(const Deployment& deployment, const FleetNode& node, Instant now) {
   const ServiceReport* const report = node.report(deployment.service);
   return report != nullptr && !report->is_node_stopping && TrialWatch::is_watched(deployment, node) &&
          now - node.heard_at <= TrialWatch::longest_report_age &&
          report->package == deployment.rollout.package && is_about_rollout(*report, deployment) &&
-         report->readiness() != Readiness::disabled && report->readiness() != Readiness::lacks_lease;
+         report->readiness() != Readiness::disabled && report->readiness() != Readiness::lacks_lease &&
+         report->readiness() != Readiness::on_hold;
 }
 
 /// `tried`: the nodes that have installed the version. They return in batches, those on which it has failed first.

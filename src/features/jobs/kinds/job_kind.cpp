@@ -6,6 +6,7 @@
 
 #include "auth/policy.hpp"
 #include "fleet/availability.hpp"
+#include "jobs/planning/service_nodes.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/running/remote_command.hpp"
 #include "model/protocol_level.hpp"
@@ -80,6 +81,7 @@ Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
     const auto other = renamed.find(member);
     params.set(other == renamed.end() ? member : other->second, std::move(value));
   }
+  if (may_fill_lost_data(job.spec, node.id)) params.set("may_fill_lost_data", true);
   if (Value env = env_with_params(job.spec); env.size() > 0) params.set("env", std::move(env));
   if (job.by.credential && node.protocol_level >= job_credential_level)
     params.set("credential", job.by.credential->to_value());

@@ -141,6 +141,7 @@ void CommandTasks::start(const system_service::DetachedOrder& order, Reply done,
   Result<std::vector<UniqueFd>> descriptors = descriptors_for(order);
   if (!descriptors) return finish(fail(descriptors.error()));
   service.name = order.service;
+  service.may_fill_lost_data = order.may_fill_lost_data;
   const bool is_in_service = !service.name.empty();
   // After a downgrade, the installed program refuses the kind `masked`, whereas it would ignore `secrets`.
   channels_.start_task(

@@ -306,9 +306,11 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
       node.leave_out(JobNodeStatus::unreachable, "not run: the machine has been removed from the inventory");
       node.certainty = Certainty::was_off;
     }
-    if (!traits_of(spec_).service.empty())
+    if (!traits_of(spec_).service.empty()) {
       if (auto usable = check_service_nodes(job, rows, jobs_.machines(), *copies_); !usable)
         return fail(usable.error());
+      for (const std::string& warning : lost_data_warnings(job, *copies_)) warn_once(warning);
+    }
     job.by = **by;
     job.trace = origin_.request.trace;
     job.by.expires = WallTime::max();  // it continues when the token of its user has expired

@@ -41,6 +41,23 @@ Result<std::vector<std::string>> one_service_node(const JobSpec& spec,
   return std::vector{*node};
 }
 
+bool may_fill_lost_data(const JobSpec& spec, const std::string& node) {
+  if (traits_of(spec).service.empty() || !spec.runbook.name.empty()) return false;
+  const Result<NodeSelector> select = read_targets(spec.select);
+  return select && std::ranges::count(select->exact_ids(), node) > 0;
+}
+
+std::vector<std::string> lost_data_warnings(const JobRecord& job, const Availability& copies) {
+  const ServiceCopies* const deployed = deployed_copies(copies, traits_of(job.spec).service);
+  if (deployed == nullptr) return {};
+  std::vector<std::string> warnings;
+  for (const KnownCopy& copy : deployed->copies)
+    if (copy.awaits_data && may_fill_lost_data(job.spec, copy.node))
+      warnings.push_back(deployed->service + ": its data is missing on " + copy.node +
+                         "; any file in DATA_DIR lets the copy start");
+  return warnings;
+}
+
 Result<void> check_service_nodes(JobRecord& job, const NodeRows& rows, const JobMachines& machines,
                                  const Availability& copies) {
   const std::string service = traits_of(job.spec).service;
@@ -51,8 +68,8 @@ Result<void> check_service_nodes(JobRecord& job, const NodeRows& rows, const Job
     const auto copy = std::ranges::find(deployed->copies, id, &KnownCopy::node);
     if (copy == deployed->copies.end())
       return announcing.contains(id) ? "" : service + " is not deployed to this machine";
-    // A nightly dump would put a file into the empty folder, and the copy would start without its data.
-    if (copy->awaits_data && !job.spec.runbook.name.empty())
+    // This lets the plan show it. The node checks again when the command starts.
+    if (copy->awaits_data && !may_fill_lost_data(job.spec, id))
       return "the data of " + service + " is missing on this machine; see `p2p_admin status`";
     return {};
   };

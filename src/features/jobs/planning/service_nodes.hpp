@@ -23,4 +23,9 @@ namespace p2p {
 [[nodiscard]] Result<void> check_service_nodes(JobRecord& job, const NodeRows& rows,
                                                const JobMachines& machines, const Availability& copies);
 
+/// Whether a person has chosen this node by its id for a command in a service's environment. See TaskService.
+[[nodiscard]] bool may_fill_lost_data(const JobSpec& spec, const std::string& node);
+/// One for each node of the job on which that would let a stateful copy start without its data.
+[[nodiscard]] std::vector<std::string> lost_data_warnings(const JobRecord& job, const Availability& copies);
+
 }  // namespace p2p

@@ -7,6 +7,7 @@
 #include "data_archive/data_archive_context.hpp"
 #include "deploy/deploy_context.hpp"
 #include "endpoints/endpoints_context.hpp"
+#include "feature/deployed_data.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/services_folder.hpp"
 #include "hubs/hubs_context.hpp"
@@ -28,6 +29,7 @@ struct FeatureWiring {
   Provided<Variables> vars;
   Provided<FactSource> fact_source;
   Provided<Placements> placements;
+  Provided<DeployedData> deployed_data;
   Provided<Maintenance> maintenance;
   Provided<NodeDrain> drain;
   Provided<StoreProblems> store_problems;
@@ -37,7 +39,7 @@ struct FeatureWiring {
 
   AccessContext for_access{node, vars, placements, maintenance, jobs};
   ControlContext for_control{node, inventory, maintenance, drain};
-  DataArchiveContext for_data_archive{node, placements, maintenance};
+  DataArchiveContext for_data_archive{node, placements, maintenance, deployed_data};
   DeployContext for_deploy{cluster,       node.config,          node.view,    node.services,
                            node.health,   node.services_folder, node.actions, vars,
                            notifications, release_tasks};

@@ -217,10 +217,18 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   settings.write_disabled = [this, disabled](const std::string& text) {
     return state->write(disabled, text);
   };
-  service_tasks.emplace(loop, *services, settings, [this](const std::string& name, ServiceSettings& version) {
+  folder.emplace(loop, log, *services, settings);
+  ServiceTasks::Hooks task_hooks;
+  task_hooks.fill_vars = [this](const std::string& name, ServiceSettings& version) {
     return wiring->for_vars.fill_for_task(name, version);
-  });
-  folder.emplace(loop, log, *services, std::move(settings));
+  };
+  task_hooks.expects_files = [this](const std::string& name) {
+    return wiring->deployed_data->expects_files(name);
+  };
+  task_hooks.find_place = [this](const std::string& name, std::function<void(Result<DataPlace>)> done) {
+    wiring->deployed_data->find_place(name, std::move(done));
+  };
+  service_tasks.emplace(loop, *services, *folder, std::move(settings), std::move(task_hooks));
   actions.emplace(loop, *services, *folder);
 }
 

@@ -82,6 +82,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       wiring->maintenance.connect(provided.maintenance);
       wiring->drain.connect(provided.drain);
       wiring->store_problems.connect(provided.store_problems);
+      wiring->deployed_data.connect(provided.data);
     });
     return std::move(made->feature);
   };
@@ -138,8 +139,8 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
   api.request_rates = &request_rates;
   const auto start_in_service = [this](const TaskService& service, std::vector<std::string> command,
                                        UniqueFd input, ServiceTasks::Done started) {
-    service_tasks->start({service.name, service.other_version, service.needs_only_data, std::move(command),
-                          std::move(input), service.number},
+    service_tasks->start({service.name, service.other_version, service.needs_only_data,
+                          service.may_fill_lost_data, std::move(command), std::move(input), service.number},
                          std::move(started));
   };
   const auto kill_in_service = [this](const TaskService& service) {

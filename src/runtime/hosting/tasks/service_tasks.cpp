@@ -72,7 +72,7 @@ struct ServiceTasks::Start {
   Done done;
   std::shared_ptr<const void> place;
   TaskSource source{};
-  std::string data{};  // under the node's account
+  std::string warning{};
   TaskPlan plan{};
   TaskOrder order{};
 
@@ -82,12 +82,13 @@ struct ServiceTasks::Start {
   }
 };
 
-ServiceTasks::ServiceTasks(Loop& loop, const ServiceRegistry& registry, HostingSettings settings,
-                           FillVars fill_vars)
+ServiceTasks::ServiceTasks(Loop& loop, const ServiceRegistry& registry, ServiceLoader& loader,
+                           HostingSettings settings, Hooks hooks)
     : loop_(loop),
       registry_(registry),
+      loader_(loader),
       settings_(std::move(settings)),
-      fill_vars_(std::move(fill_vars)),
+      hooks_(std::move(hooks)),
       store_(settings_.state_dir),
       pip_(loop, {.jobs = 4}) {
   const auto sweep = [root = settings_.hosts.run_dir + "/tasks"] {
@@ -116,16 +117,52 @@ void ServiceTasks::start(Request request, Done done) {
   const std::string& other = start->request.other_version;
   const fs::path files =
       fs::absolute(other.empty() ? settings_.services_dir + '/' + folder : other, ignored).lexically_normal();
+  const bool knows_name = slot != nullptr && !slot->service.empty();
   start->source = {.service = folder,
+                   .name = knows_name ? slot->service : folder,
                    .files = files.has_filename() ? files : files.parent_path(),
                    .is_installed = other.empty(),
                    .needs_only_data = start->request.needs_only_data,
                    .accounts = settings_.accounts,
                    .search_path = settings_.hosts.path(),
                    .environments = settings_.hosts.environments};
-  start->data =
-      AccountRecord(settings_.accounts, slot == nullptr || slot->service.empty() ? folder : slot->service)
-          .old_data();
+  if (!start->request.needs_only_data) return check_data(start);
+  knows_name ? enqueue(start) : find_place(start);
+}
+
+/// A failure matters only if the plan finds neither files nor data here.
+void ServiceTasks::find_place(const StartPtr& start) {
+  auto take = [this, alive = std::weak_ptr(alive_), start](const Result<DataPlace>& place) {
+    if (alive.expired()) return;
+    if (place) start->source.name = place->name;
+    start->source.deployed_isolation = place ? Result<Isolation>(place->isolation) : fail(place.error());
+    enqueue(start);
+  };
+  hooks_.find_place(start->source.service, std::move(take));
+}
+
+/// A job may start long after it was planned, so this is checked here:
+///
+///  1. db-1 is off, and a job waits for it in order to dump the database into its data folder.
+///  2. db-1 returns with an empty disk. The stateful copy stays stopped.
+///  3. If the job created its file, the folder would no longer be empty, and the database would start without its data.
+void ServiceTasks::check_data(const StartPtr& start) {
+  if (!hooks_.expects_files(start->source.service)) return enqueue(start);
+  loader_.look_for_data(start->source.service, [this, alive = std::weak_ptr(alive_),
+                                                start](const Result<ServiceLoader::DataLook>& found) {
+    if (alive.expired()) return;
+    if (found && found->has_files) return enqueue(start);
+    const std::string state = found ? "its data is missing on this machine"
+                                    : "its data folder cannot be checked (" + found.error().message() + ')';
+    if (!start->request.may_fill_lost_data)
+      return start->finish(fail(
+          Errc::conflict, state + "; see `p2p_admin status`, or choose this machine by its id with --node"));
+    start->warning = start->source.service + ": " + state + "; any file in DATA_DIR lets the copy start";
+    enqueue(start);
+  });
+}
+
+void ServiceTasks::enqueue(const StartPtr& start) {
   waiting_.push_back(start);
   plan_next();
 }
@@ -158,7 +195,7 @@ void ServiceTasks::plan_next() {
 void ServiceTasks::on_planned(const StartPtr& start) {
   TaskPlan& plan = start->plan;
   const ProcessSettings& process = plan.settings.process;
-  Result<std::vector<std::string>> secrets = fill_vars_(start->source.service, plan.settings);
+  Result<std::vector<std::string>> secrets = hooks_.fill_vars(start->source.service, plan.settings);
   if (!secrets) return start->finish(fail(secrets.error()));
   ProgramOrder program{.settings = process.program.value_or(ProgramSettings()),
                        .host = settings_.hosts.ports->host()};
@@ -167,6 +204,8 @@ void ServiceTasks::on_planned(const StartPtr& start) {
   if (const ServiceSlot* slot = registry_.find_folder(start->source.service);
       program.settings.auto_port && slot != nullptr && slot->running != nullptr)
     program.port = slot->running->instance().program().port;
+  if (program.settings.auto_port && program.port == 0) program.variables["PORT"] = "0";
+  if (!start->warning.empty()) program.variables["P2P_WARNING"] = start->warning;
   for (const auto& [name, value] : plan.settings.config.as_object())
     if (process.program || plan.settings.vars.contains(std::string(name)))
       program.variables[name] = value.is_string() ? value.as_string() : json::dump(value);
@@ -207,6 +246,10 @@ void ServiceTasks::install_packages(const StartPtr& start) {
 }
 
 void ServiceTasks::run(const StartPtr& start) {
+  if (!start->request.needs_only_data && loader_.is_held(start->source.service))
+    return start->finish(fail(Errc::conflict,
+                              "a backup or restore is using its data folder; try again when that has ended, "
+                              "or see `p2p_admin status`"));
   const auto started = [start, alive = std::weak_ptr(alive_)](const Result<void>& result) {
     if (!alive.expired()) start->finish(result);
   };
@@ -222,9 +265,9 @@ void ServiceTasks::run(const StartPtr& start) {
         });
   run_on_pool(
       loop_, alive_,
-      [root = settings_.hosts.run_dir + "/tasks", data = start->data, number = start->request.number] {
-        return make_task_place(root, data, number);
-      },
+      [root = settings_.hosts.run_dir + "/tasks",
+       data = AccountRecord(settings_.accounts, start->source.name).old_data(),
+       number = start->request.number] { return make_task_place(root, data, number); },
       [this, start, started](Result<SharedTaskPlace> place) {
         if (!place) return start->finish(fail(place.error()));
         place->runner = fs::path(settings_.hosts.program).replace_filename("p2p_runner");

@@ -1,6 +1,7 @@
 // ServiceTasks: starts the process of a task with a service's account, files, variables and limits
 // (docs/adr/0082-a-task-in-a-service.md). It never touches the service's running copy.
 //
+//   check      Hooks           finds the place of the data, or checks that it is not missing
 //   plan       task_plan       reads service.toml, chooses the account, packs the folder
 //   variables  Hooks           fills in their values
 //   pip        compiler        builds the virtual environment, if that is missing
@@ -16,6 +17,7 @@
 #include <vector>
 
 #include "hosting/services_folder.hpp"
+#include "hosting/tasks/data_place.hpp"
 
 namespace p2p {
 
@@ -24,16 +26,23 @@ class ServiceTasks {
   /// Puts the values of `vars` into `config`, and returns those that are secret.
   using FillVars =
       std::function<Result<std::vector<std::string>>(const std::string& folder, ServiceSettings& settings)>;
+  struct Hooks {
+    FillVars fill_vars;
+    /// These two are as in DeployedData.
+    std::function<bool(const std::string& folder)> expects_files;
+    std::function<void(const std::string& folder, std::function<void(Result<DataPlace>)> done)> find_place;
+  };
   struct Request {
     std::string service{}, other_version{};  ///< as in TaskService
-    bool needs_only_data = false;
+    bool needs_only_data = false, may_fill_lost_data = false;
     std::vector<std::string> command{};  ///< of the task's process
     UniqueFd channel{};                  ///< its stdin
     std::uint32_t number = 0;            ///< as in TaskService
   };
   using Done = std::move_only_function<void(Result<void>)>;
 
-  ServiceTasks(Loop& loop, const ServiceRegistry& registry, HostingSettings settings, FillVars fill_vars);
+  ServiceTasks(Loop& loop, const ServiceRegistry& registry, ServiceLoader& loader, HostingSettings settings,
+               Hooks hooks);
 
   /// `done` runs when the process exists. An error's message begins with the service's name.
   void start(Request request, Done done);
@@ -47,6 +56,9 @@ class ServiceTasks {
   static constexpr int max_planning = 2;
   static constexpr long max_starting = 64;
 
+  void find_place(const StartPtr& start);
+  void check_data(const StartPtr& start);
+  void enqueue(const StartPtr& start);
   void plan_next();
   void on_planned(const StartPtr& start);
   void install_packages(const StartPtr& start);
@@ -54,8 +66,9 @@ class ServiceTasks {
 
   Loop& loop_;
   const ServiceRegistry& registry_;
+  ServiceLoader& loader_;
   const HostingSettings settings_;
-  const FillVars fill_vars_;
+  const Hooks hooks_;
   const BuildStore store_;
   Compiler pip_;
   std::deque<StartPtr> waiting_;

@@ -35,7 +35,7 @@ ServiceSource::Kind kind_of_task_files(const ServiceSettings& settings, const Fo
 /// Until the first start under its own account has copied it, the data is still that of the node's account.
 bool has_unmoved_data(const TaskSource& source) {
   const AccountRecord record(source.accounts, source.service);
-  return !record.exists() && has_data(record.old_data());
+  return !record.exists() && has_data(AccountRecord(source.accounts, source.name).old_data());
 }
 
 /// The task goes where the data is. If there is none yet, it goes where the service will look for it.
@@ -45,8 +45,18 @@ HostingResult<TaskPlan> plan_for_data(const TaskSource& source, const FolderList
   if (has_unmoved_data(source)) return plan;
   const AccountFacts facts = find_account_facts(source.accounts, source.service);
   Isolation asked = Isolation::automatic;
-  if (facts.record.empty() && listing.has_program())
-    if (const auto settings = read_task_settings(source, listing)) asked = settings->process.isolation;
+  if (!listing.has_program() && source.deployed_isolation) {
+    asked = *source.deployed_isolation;
+  } else if (facts.record.empty()) {
+    if (!listing.has_program())
+      return failed_step(
+          "account",
+          "this machine has neither its files nor its data, and the account that it will use is unknown: " +
+              source.deployed_isolation.error().message() + "; deploy it first, or check --node");
+    const auto settings = read_task_settings(source, listing);
+    if (!settings) return failed_step(settings.error());
+    asked = settings->process.isolation;
+  }
   const auto choice = choose_account(asked, source.accounts, facts);
   if (!choice) return failed_step(choice.error());
   plan.has_own_account = choice->is_own;

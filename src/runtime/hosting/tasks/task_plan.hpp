@@ -14,11 +14,14 @@ namespace p2p {
 
 struct TaskSource {
   std::string service{};      ///< the name of its folder among the services
+  std::string name{};         ///< as in DataPlace
   std::string files{};        ///< the path of the version's folder
   bool is_installed = false;  ///< that folder is the one among the services
   bool needs_only_data = false;
   AccountPolicy accounts{};
   std::string search_path{}, environments{};  ///< as in ExaminationRequest
+  /// With `needs_only_data`, for a machine that lacks the files.
+  Result<Isolation> deployed_isolation = fail(Errc::not_found, "it is not installed");
 };
 
 struct TaskPlan {

@@ -164,7 +164,8 @@ async def _await_moved_copy(session: Session, transfer: DataTransfer) -> None:
 async def restore_service(session: Session, /, service: str, file: File, *, node: str | None = None, source: str | None = None,
                           dry_run: bool = False, on_progress: Progress | None = None) -> DataTransfer:
     """Replaces the service's data with a tar archive from a path or a binary stream. If the node with the id `node` has no
-    copy, a stateful copy moves there; `source` says from which node, if there are several."""
+    copy, a stateful copy moves there; `source` says from which node, if there are several. If this call is interrupted before
+    the move, `p2p_admin status` says so, and the call can be repeated."""
     plan = await _plan(session, service, "restore", node)
     transfer = _planned(plan)
     move_path = path_of("deployments", transfer.service, "move")

@@ -1,0 +1,29 @@
+// DeployedData: what the deployment of a service says about its data folder on this node.
+//
+// Threads: the main loop.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "hosting/tasks/data_place.hpp"
+
+namespace p2p {
+
+class DeployedData {
+ public:
+  /// Whether the service is stateful and had data here. Its copy then starts as soon as its folder has any file.
+  [[nodiscard]] virtual bool expects_files(std::string_view folder) const = 0;
+  /// Whether its release command is running here, or is about to.
+  [[nodiscard]] virtual bool is_releasing(std::string_view folder) const = 0;
+  /// Whether it is stateful, and its copies are on other nodes.
+  [[nodiscard]] virtual bool stays_elsewhere(std::string_view folder) const = 0;
+  /// Asks the writer, because this node may not be allowed to download the package.
+  virtual void find_place(const std::string& folder, std::function<void(Result<DataPlace>)> done) = 0;
+
+ protected:
+  ~DeployedData() = default;
+};
+
+}  // namespace p2p
