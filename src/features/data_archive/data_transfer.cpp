@@ -147,6 +147,8 @@ void DataTransfer::finish(const Value& report) {
   restores_.forget(order_.folder);
   if (is_restore() && !has_failed_) restores_.await_move(order_.folder);
   node_.services_folder.release(order_.folder);
+  // A copy that has just moved away is still installed here, but must not start.
+  if (node_.deployed_data->stays_elsewhere(order_.folder)) return conclude(Value("absent"));
   const bool is_start_awaited = has_stopped_copy_ || (is_restore() && !has_failed_);
   if (is_start_awaited) return enter(Phase::starting);
   const ServiceSlot* const slot = node_.services.find_folder(order_.folder);
