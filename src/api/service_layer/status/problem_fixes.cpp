@@ -329,9 +329,10 @@ class FixFinder {
     if (!fixes.empty() || lacks_variable_on(service, deployment.nodes)) return fixes;
     // A copy that is starting may be loading its data, which a move or a removal would leave behind.
     if (std::ranges::count(list_.starting, service) > 0) return fixes;
-    if (!deployment.is_stateful)
-      fixes.push_back(deploy_fix(service, deployment, "--node NODES",
-                                 "to select other machines, if you cannot start or add matching ones"));
+    // So would any of the following for a stateful copy, whose machine may only be suspected so far.
+    if (deployment.is_stateful) return fixes;
+    fixes.push_back(deploy_fix(service, deployment, "--node NODES",
+                               "to select other machines, if you cannot start or add matching ones"));
     if (deployment.is_rolling) return fixes;
     fixes.push_back(is_shortfall
                         ? deploy_fix(service, deployment, "--same-nodes --copies N", "to keep fewer copies")

@@ -59,6 +59,13 @@ TEST(ProblemFixes, have_no_deployment_while_a_rollout_would_refuse_it) {
               FixCommands{"p2p_admin deploy watch shop"});
 }
 
+TEST(ProblemFixes, never_take_a_stateful_copy_from_its_data) {
+  for (const ProblemCode code : {ProblemCode::service_runs_nowhere, ProblemCode::copies_missing}) {
+    EXPECT_EQ(fix_commands(code, "shop", Value{{"is_stateful", false}}).size(), 2U);
+    EXPECT_EQ(fix_commands(code, "shop", Value{{"is_stateful", true}}), FixCommands());
+  }
+}
+
 TEST(ProblemFixes, do_not_enable_a_copy_that_waits_for_its_lease) {
   const ReportedState state{.status = "stopped", .reason = {.failure = ReportedFailure{.step = "standby"}}};
   EXPECT_EQ(fix_commands(ProblemCode::service_not_running, "shop", {}, state), FixCommands());
