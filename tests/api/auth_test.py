@@ -56,6 +56,9 @@ DONE = {  # status for allowed callers, where it is not 200
     "/vars/changes/0": 404,
     "/deployments/nothing": 404,
     "/deployments/nothing/rollback": 404,
+    "/deployments/nothing/accept-loss": 422,
+    "/deployments/nothing/move": 422,
+    "/data-plans/nobody": 404,
     "/traces/0af7651916cd43dd8448eb211c80319c": 404,
 }
 # These need other machines, so a node that only this one can reach has none of it: tests/network.

@@ -35,7 +35,7 @@ class Completion(CliCase):
 
     def test_commands_and_options_are_completed(self):
         self.assertEqual(self.complete("nod"), ["nodes"])
-        self.assertEqual(self.complete("service", "re"), ["reload", "restart"])
+        self.assertEqual(self.complete("service", "re"), ["reload", "restart", "restore"])
         self.assertEqual(self.complete("nodes", "--ti"), ["--timeout"])
         self.assertEqual(self.complete("nodes", "-o", "ya"), ["yaml"])
 

@@ -21,9 +21,10 @@ fi
 
 cd "$folder"
 export CCACHE_BASEDIR=$folder CCACHE_NOHASHDIR=1   # other checkouts find these objects again
-# A file of release 1.4.0 gets <initializer_list> only from its precompiled header.
+without_precompiled=ON
+if [[ $commit = 8b988101* ]]; then without_precompiled=OFF; fi   # some files of release 1.4.0 do not compile without them
 [ -f build/quick/build.ninja ] ||
-  cmake --preset release -B build/quick -DCMAKE_CXX_FLAGS_RELWITHDEBINFO="-O0 -include initializer_list" -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON
+  cmake --preset release -B build/quick -DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0 -DCMAKE_DISABLE_PRECOMPILE_HEADERS=$without_precompiled
 cmake --build build/quick --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target p2p_admin p2p_service_host ${3:+p2p_package}
 if [ $# = 3 ] && ! compgen -G 'build/quick/packages/p2p-admin_*.deb' >/dev/null; then
   P2P_PACKAGE_VERSION=$3 packaging/build build/quick

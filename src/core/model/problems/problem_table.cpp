@@ -226,30 +226,30 @@ constexpr ProblemType all[]{
      .meaning = "A service has fewer ready copies than it should.",
      .remedy = "Start or add machines that match its selection, or lower `--copies`."},
     {.code = stateful_copy_away, .name = "stateful_copy_away", .kind = "deployment", .is_of_cluster = true,
-     .names = &ProblemScope::service, .caused_by = missing_holders, .subject = "the data of {0}",
+     .names = &ProblemScope::service, .caused_by = missing_holders, .subject = "the data of {0} is on {1}",
      .text = "the data of {0} is on {1}, which is off or forgotten; {0} is stateful, so no other machine takes over",
      .meaning = "The machine of a stateful copy is off or forgotten. The cluster waits for it.",
      .remedy = "Start the machine. If it is lost, restore a backup on another one with `p2p_admin service restore`."},
     {.code = stateful_data_missing, .name = "stateful_data_missing", .kind = "folder", .names = &ProblemScope::service,
      .subject = "the data of {0}",
-     .text = "{0}: its data folder on {1} is empty, but had data, so it stays stopped; restore it with "
+     .text = "the data of {0}: its folder on {1} is empty, but had data, so the copy stays stopped; restore it with "
          "`p2p_admin service restore {0} FILE --node {1}`, or start it empty with `p2p_admin service accept-loss {0} --node {1}`",
      .meaning = "A stateful copy has lost its data, for example with its disk, or was moved without it.",
      .remedy = "Mount its disk, restore a backup, or accept the loss with `p2p_admin service accept-loss`."},
     {.code = stateful_copy_killed, .name = "stateful_copy_killed", .kind = "folder", .is_warning = true,
-     .names = &ProblemScope::service, .subject = "the stop of {0}", .text = "{0}: {1}",
+     .names = &ProblemScope::service, .subject = "the stop of {0}", .text = "the stop of {0}: {1}",
      .meaning = "In the last ten minutes, a stateful copy did not stop in time and was killed.",
      .remedy = "Check its data. Raise `timeouts.stop`, or correct `program.stop_signal`."},
     {.code = restore_unsettled, .name = "restore_unsettled", .kind = "folder", .names = &ProblemScope::service,
      .subject = "the interrupted restore of {0}",
-     .text = "{0}: it stays stopped on {1}, because an interrupted restore cannot be completed or undone: {2}; remove that "
-         "cause on the machine, and the node tries again within 10 s",
+     .text = "the interrupted restore of {0}: it cannot be completed or undone on {1}, so the copy stays stopped: {2}; "
+         "remove that cause on the machine, and the node tries again within 10 s",
      .meaning = "The data folder may have only a part of the former or the restored files. The rest is in `DATA_DIR/.p2p-restore`.",
      .remedy = "Remove the cause, such as a full disk. Or, as root on that machine, move everything out of the data folder, "
          "including `.p2p-restore`, and then restore again."},
     {.code = restore_not_moved, .name = "restore_not_moved", .kind = "folder", .is_warning = true,
      .names = &ProblemScope::service, .subject = "the move of {0}",
-     .text = "{0}: its data was restored on {1}, but its copy has not moved there; repeat the restore, or finish it with "
+     .text = "the move of {0}: its data was restored on {1}, but its copy has not moved there; repeat the restore, or finish it with "
          "`p2p_admin service move {0} --node {1}`",
      .meaning = "A restore on another machine was interrupted before the move. It is listed for a day, or until that node restarts.",
      .remedy = "Move the copy. If it has written data since the backup, make a new backup and restore that instead."},
