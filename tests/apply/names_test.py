@@ -95,6 +95,15 @@ class Names(ApplyCase):
         self.matches(self.export().encode())
         self.refused(text.replace("worker.toml", "../worker.toml"), "a path inside the service's folder", at="../worker.toml")
         self.refused(text.replace("worker.toml", "none.toml"), "none.toml cannot be read")
+        forgotten = self.write("forgotten.toml", "format = 1\n" + entry.format("site_worker"))
+        self.assertIn("its entry has no `file`", self.printed(self.hub.ran("apply", forgotten, "--yes"), 7))
+        self.assertEqual(self.started("site_worker"), ["worker"])
+
+    def test_a_file_without_valid_settings_is_refused_before_the_upload(self):
+        folder = self.folder("broken")
+        for text, error in ("[program]\nrun = [", "bad.toml:2:"), ("", "bad.toml: has no settings"):
+            self.write("broken/bad.toml", text)
+            self.assertIn(error, self.printed(self.hub.ran("deploy", folder, "--file", "bad.toml", "--dry-run"), 2))
 
     def test_lint_checks_the_file_and_names_it(self):
         folder = self.folder("www.example.com")

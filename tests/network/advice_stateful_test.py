@@ -85,14 +85,14 @@ class Stateful(AdviceCase):
         self.web1.start("worker")
 
     def test_a_program_with_an_automatic_port_is_alone_in_every_kind_of_restart(self):
-        self.ctl.run("var", "set", "MODE=1", "--plain", "--node", "web1", "--for", "auto", "--yes")
+        self.ctl.run("var", "set", "MODE=1", "--plain", "--node", "ctl,web1", "--for", "auto", "--yes")
         options = {"source": PROGRAM, "top": 'vars = { MODE = "MODE" }'}
         self.install("auto", "--node", "web1", **options)
         self.ship("auto", 2, "--same-nodes", **options)
         self.ctl.run("deploy", "rollback", "auto")
         self.ship("auto", 3, "--canary", "--node", "web1", **options)
         self.ctl.run("service", "restart", "auto", "--node", "web1")
-        self.ctl.run("var", "set", "MODE=2", "--plain", "--node", "web1", "--for", "auto", "--yes", "--healthy-for", "0s")
+        self.ctl.run("var", "set", "MODE=2", "--plain", "--node", "ctl,web1", "--for", "auto", "--yes", "--healthy-for", "0s")
         self.assertEqual(self.starts("auto"), ["alone"] * 6)
         self.ship("auto", 0, "--same-nodes", code=7, **options)
         before = len(self.starts("auto"))
@@ -117,11 +117,12 @@ class Stateful(AdviceCase):
 
     def test_stateful_copy_killed_is_also_reported_by_the_command_that_causes_the_stop(self):
         killed = "did not stop within 1s and was killed"
-        self.ctl.run("var", "set", "PACE=1", "--plain", "--node", "web1", "--for", "slow", "--yes")
+        self.ctl.run("var", "set", "PACE=1", "--plain", "--node", "ctl,web1", "--for", "slow", "--yes")
         options = {"source": PROGRAM, "stop": 60, "top": 'vars = { PACE = "PACE" }\ntimeouts.stop = "1s"'}
         self.install("slow", "--node", "web1", **options)
         self.assertIn(killed, self.ship("slow", 2, "--same-nodes", **options))
-        ran = self.ctl.ran("var", "set", "PACE=2", "--plain", "--node", "web1", "--for", "slow", "--yes", "--healthy-for", "0s")
+        ran = self.ctl.ran("var", "set", "PACE=2", "--plain", "--node", "ctl,web1", "--for", "slow",
+                           "--yes", "--healthy-for", "0s")
         self.assertIn(killed, ran.stdout + ran.stderr)
         for verb in "restart", "disable":
             self.assertIn(killed, self.ctl.run("service", verb, "slow", "--node", "web1"))
@@ -165,6 +166,62 @@ class Stateful(AdviceCase):
         until(lambda: not any((self.web1.home / "services" / name).exists() for name in ("kept", "given")), self.web1.text)
         self.assertEqual((self.starts("kept"), self.starts("given")), (["alone"] * 2, ["alone"]))
         self.assertEqual((self.data("kept", self.web2) / "starts").read_text().split(), ["alone"] * 2)
+
+    def test_a_move_is_refused_until_the_machine_has_the_variables_and_can_be_undone(self):
+        self.ctl.run("var", "set", "KEY=1", "--plain", "--node", "ctl,web1", "--for", "keyed", "--yes")
+        self.install("keyed", "--node", "web1", top='vars = { KEY = "KEY" }')
+        move = "service", "move", "keyed", "--node"
+        for flags in ["--dry-run"], []:
+            self.assertIn("no value of the variable KEY", self.ctl.run(*move, "web2", *flags, code=1))
+        self.assertIn("nothing was changed", self.ctl.run(*move, "web1"))
+        self.assertEqual(self.starts("keyed"), ["alone"])
+        self.ctl.run("var", "set", "KEY=1", "--plain", "--node", "web2", "--for", "keyed", "--yes")
+        self.ctl.run(*move, "web2")
+        advice = self.see("stateful_data_missing", "keyed", having="--node web1", shows="")
+        self.assertNotIn("outdated", self.follow(advice, "move"))
+        self.assert_fixed("keyed", 1, self.web1)
+
+    def test_a_copy_that_was_disabled_for_its_move_starts_when_it_returns(self):
+        self.install("back", "--node", "web1")
+        for wait in True, False:
+            self.ctl.run("service", "disable", "back", "--node", "web1")
+            self.ctl.run("service", "backup", "back", "back.tar")
+            self.ctl.run("service", "restore", "back", "back.tar", "--node", "web2")
+            self.assertNotIn("service enable", self.status())
+            if wait:
+                until(lambda: not (self.web1.home / "services/back").exists(), self.web1.text)
+                until(lambda: "back" not in (self.web1.state / "nodes/8001/disabled").read_text(), self.web1.text)
+                until(lambda: self.ctl.ran("service", "move", "back", "--node", "web1", "--dry-run").returncode == 0, self.status)
+            self.ctl.run("service", "move", "back", "--node", "web1")
+            self.assert_fixed("back", 1, self.web1)
+            until(lambda: not (self.web2.home / "services/back").exists(), self.web2.text)
+
+    def test_an_administrator_starts_a_copy_whose_machine_has_booted_without_a_coordinator(self):
+        plan = self.ship("night", 1, "--copies", "1", "--node", "web1,web2", "--dry-run", source=PROGRAM)
+        self.assertIn("night is stateful, so its old version stops", plan)
+        self.assertNotRegex(plan, "fixed port|empty DATA_DIR")
+        self.install("night", "--node", "web1", source=PROGRAM)
+        self.web1.stop()
+        self.ctl.stop()
+        try:
+            self.web1.start("worker", ready=False)
+            fix = "fix: p2p_admin service restart night --node web1"
+            until(lambda: fix in self.web1.ran("status").stdout, lambda: self.web1.ran("status"), 18)
+            self.assertIn("no writer has confirmed", self.web1.ran("status").stdout)
+            self.assertEqual(self.starts("night"), ["alone"])
+            self.web1.run(*fix.split()[2:])
+            self.assertEqual(self.starts("night"), ["alone"] * 2)
+        finally:
+            self.ctl.start("coordinator")
+        self.assert_ended("night")
+
+    def test_the_plan_of_apply_knows_that_a_copy_cannot_leave_its_data(self):
+        self.install("pinned", "--node", "web1")
+        file = self.ctl.home / "pinned.toml"
+        file.write_text('format = 1\n[deployments.pinned]\nfolder = "work/1/pinned"\nselect = { nodes = ["web2"] }\n')
+        ran = self.ctl.ran("apply", file, "--dry-run")
+        self.assertEqual(ran.returncode, 7, ran)
+        self.assertIn("would stay behind", ran.stdout)
 
     def test_no_plan_takes_a_copy_away_from_its_data(self):
         self.ctl.run("label", "--node", "web1", "db=yes", "--yes")

@@ -248,7 +248,7 @@ class DeployFeature final : public Feature {
         local_(node, table_, fleet_, keeper_),
         releases_(node, table_, keeper_, store, versions_.fetches()),
         stateful_starts_(node, table_, fleet_, keeper_),
-        copy_changes_(node, table_, fleet_),
+        copy_changes_(node, table_, fleet_, replicas_),
         rollouts_(node, table_, fleet_, keeper_, placements_, local_),
         scheduler_(node, table_, fleet_),
         reservations_(node, table_, fleet_, scheduler_),

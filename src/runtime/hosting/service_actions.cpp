@@ -155,6 +155,8 @@ void ServiceActions::run_as(Role role, ServiceAction action, std::string_view se
   const ServiceSlot* slot = registry_.find(service);
   if (slot != nullptr && slot->is_program)
     done = unless_proxies_are_stale(registry_, slot->service, std::move(done));
+  if (slot != nullptr && role == Role::admin && action == ServiceAction::restart && on_admin_restart)
+    on_admin_restart(slot->folder);
   if (!ends_admin_commands(role, action, slot)) return run(action, service, limit, std::move(done));
   if (auto closed = close_system(*slot); !closed) return done(fail(std::move(closed.error())));
   run(action, service, limit, [this, done = std::move(done)](Result<Value> result) mutable {

@@ -66,6 +66,8 @@ class ServiceActions {
   /// As `run`, for a user with this role.
   void run_as(Role role, ServiceAction action, std::string_view service, std::chrono::milliseconds limit,
               Done done);
+  /// Called before an administrator's restart begins.
+  std::function<void(const std::string& folder)> on_admin_restart;
   /// For a dry run: why `run_as` would refuse to begin, or else whether the service is disabled.
   [[nodiscard]] Result<bool> check(Role role, ServiceAction action, std::string_view service);
 

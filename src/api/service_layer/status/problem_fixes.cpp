@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "model/method_path.hpp"
+#include "model/problems/unconfirmed_copy.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -25,6 +26,7 @@ struct DeploymentOutline {
   FixedNodes nodes{}, canaries{};
   FixedNodes absent{};  // the holders of stateful copies that are off or forgotten
   FixedNodes data_lost_on{}, data_left_on{};
+  std::string moved_from{};  // the live machine that a stateful copy has left last
 
   static DeploymentOutline read(const Value& given) {
     const auto ids = [&given](const char* member) {
@@ -44,7 +46,8 @@ struct DeploymentOutline {
             .canaries = ids("canaries"),
             .absent = ids("absent"),
             .data_lost_on = ids("data_lost_on"),
-            .data_left_on = ids("data_left_on")};
+            .data_left_on = ids("data_left_on"),
+            .moved_from = given["moved_from"].is_string() ? given["moved_from"].as_string() : ""};
   }
 
   [[nodiscard]] bool is_on_one_of(const std::vector<std::string>& ids) const {
@@ -106,10 +109,21 @@ ProblemFix resume_fix(const std::vector<std::string>& nodes) {
           "after the maintenance"};
 }
 
-ProblemFixes fixes_of_missing_data(const std::string& service, const std::string& node) {
-  return {{fmt::format("p2p_admin service restore {} FILE --node {}", service, node), "to restore a backup"},
-          {fmt::format("p2p_admin service accept-loss {} --node {}", service, node),
-           "to start it without its data"}};
+ProblemFix restore_fix(const std::string& service, const std::string& node) {
+  return {fmt::format("p2p_admin service restore {} FILE --node {}", service, node), "to restore a backup"};
+}
+
+ProblemFixes fixes_of_missing_data(const std::string& service, const std::string& node,
+                                   const DeploymentOutline& deployment) {
+  ProblemFixes fixes;
+  if (!deployment.moved_from.empty())
+    fixes.push_back({fmt::format("p2p_admin service move {}{} --node {}", service,
+                                 deployment.nodes.size() > 1 ? " --from " + node : "", deployment.moved_from),
+                     "if it was moved without its data, which is then still on " + deployment.moved_from});
+  fixes.push_back(restore_fix(service, node));
+  fixes.push_back({fmt::format("p2p_admin service accept-loss {} --node {}", service, node),
+                   "to start it without its data"});
+  return fixes;
 }
 
 ProblemFixes fixes_of_absent_holder(const std::string& service, const DeploymentOutline& deployment) {
@@ -177,6 +191,18 @@ ProblemFixes fixes_of_missed_data(const std::string& service, const FixedNodes& 
   return fixes;
 }
 
+ProblemFixes fixes_of_lost_data(const std::string& service, const FixedNodes& nodes) {
+  ProblemFixes fixes;
+  if (!nodes.empty()) fixes.push_back(restore_fix(service, *nodes.begin()));
+  append_fixes(fixes,
+               fixes_of_missed_data(service, nodes, "if you do not need the data, or have restored it"));
+  return fixes;
+}
+
+bool awaits_confirmation(const ProblemRow* row) {
+  return row != nullptr && row->state.reason.text().contains(unconfirmed_copy_reason);
+}
+
 /// From a step that DependencyWaits has worded; empty for other steps.
 std::string awaited_dependency(std::string_view step) {
   for (const std::string_view begin : {"wait for ", "its dependency "})
@@ -233,9 +259,7 @@ class FixFinder {
     const ProblemRow* const row = row_of_problem(problem, list_);
     if (problem.id.is(ProblemCode::service_versions_differ) && row != nullptr)
       return fixes_of_versions(*row, deployment);
-    if (problem.id.is(ProblemCode::data_lost))
-      return fixes_of_missed_data(service, deployment.data_lost_on,
-                                  "if you do not need the data, or have restored it");
+    if (problem.id.is(ProblemCode::data_lost)) return fixes_of_lost_data(service, deployment.data_lost_on);
     if (problem.id.is(ProblemCode::data_left_behind))
       return fixes_of_missed_data(service, deployment.data_left_on,
                                   "if you do not need the data there; it deletes nothing");
@@ -248,7 +272,7 @@ class FixFinder {
     ProblemFixes fixes = of_missing_data(problem);
     if (!fixes.empty()) return fixes;
     if (problem.id.is(ProblemCode::service_waiting) && row != nullptr) fixes = of_dependency(*row);
-    append_fixes(fixes, fixes_of_copies(problem, deployment));
+    append_fixes(fixes, of_copies(problem));
     return fixes;
   }
 
@@ -284,8 +308,17 @@ class FixFinder {
         if (other.id.is(ProblemCode::stateful_data_missing) &&
             other.id.scope.service == problem.id.scope.service &&
             (!problem.id.scope.machine || std::ranges::count(problem.nodes, node) > 0))
-          append_fixes(fixes, fixes_of_missing_data(other.id.scope.service, node));
+          append_fixes(fixes,
+                       fixes_of_missing_data(other.id.scope.service, node, outline(other.id.scope.service)));
     return fixes;
+  }
+
+  [[nodiscard]] ProblemFixes of_copies(const Problem& problem) const {
+    if (problem.nodes.empty() || !awaits_confirmation(row_of_problem(problem, list_)))
+      return fixes_of_copies(problem, outline(problem.id.scope.service));
+    return {first_copy_fix(
+        problem, {"restart"},
+        "as an administrator, if no coordinator returns and you are sure that the copy was not moved")};
   }
 
   /// For the copies of the service on these nodes that do not run.
@@ -295,7 +328,7 @@ class FixFinder {
     for (const Problem& other : list_.summary)
       if (other.id.is(ProblemCode::service_not_running) && other.id.scope.service == service &&
           std::ranges::any_of(other.nodes, is_wanted))
-        append_fixes(fixes, fixes_of_copies(other, outline(service)));
+        append_fixes(fixes, of_copies(other));
     return fixes;
   }
 

@@ -66,6 +66,18 @@ TEST(ProblemFixes, never_take_a_stateful_copy_from_its_data) {
   }
 }
 
+TEST(ProblemFixes, lead_back_to_data_that_a_move_has_left_behind) {
+  const Value deployment{{"nodes", Array{Value("a")}}, {"moved_from", "c"}};
+  EXPECT_EQ(fix_commands(ProblemCode::stateful_data_missing, "db", deployment).front(),
+            "p2p_admin service move db --node c");
+}
+
+TEST(ProblemFixes, offer_a_restore_for_lost_data) {
+  EXPECT_EQ(fix_commands(ProblemCode::data_lost, "db", Value{{"data_lost_on", Array{Value("a")}}}),
+            (FixCommands{"p2p_admin service restore db FILE --node a",
+                         "p2p_admin service accept-loss db --node a"}));
+}
+
 TEST(ProblemFixes, do_not_enable_a_copy_that_waits_for_its_lease) {
   const ReportedState state{.status = "stopped", .reason = {.failure = ReportedFailure{.step = "standby"}}};
   EXPECT_EQ(fix_commands(ProblemCode::service_not_running, "shop", {}, state), FixCommands());

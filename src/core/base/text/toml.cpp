@@ -53,8 +53,9 @@ std::string describe_toml_error(std::string_view description) {
     const std::string_view what = description.substr(0, colon);
     const std::string_view why = colon == description.npos ? description : description.substr(colon + 2);
     if (why == "could not determine value type") return "expected a value here; strings need quotes";
-    if (why == "encountered end-of-file") return "the file ends inside a " + std::string(what);
-    return "in a " + std::string(what) + ": " + std::string(why);
+    const std::string thing = (what.find_first_of("aeio") == 0 ? "an " : "a ") + std::string(what);
+    if (why == "encountered end-of-file") return "the file ends inside " + thing;
+    return "in " + thing + ": " + std::string(why);
   }
   return std::string(description);
 }

@@ -67,6 +67,7 @@ TEST(Toml, an_error_has_line_column_and_plain_words) {
   EXPECT_EQ(refused("level = debug"), "1:9: expected a value here; strings need quotes");
   EXPECT_EQ(refused("a=1\na=2"), "2:3: in a key-value pair: cannot redefine existing integer 'a'");
   EXPECT_EQ(refused("[http"), "1:6: the file ends inside a table header");
+  EXPECT_TRUE(refused("a = [1,").ends_with("the file ends inside an array"));
   EXPECT_EQ(refused("a = 30s"), "1:7: in a decimal integer: expected digit, saw 's'");
   const Result<TomlNode> root = read_toml("\n\n x");
   EXPECT_EQ(root.error().code(), Errc::parse_error);

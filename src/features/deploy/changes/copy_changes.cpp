@@ -1,5 +1,6 @@
 #include "deploy/changes/copy_changes.hpp"
 
+#include "deploy/changes/missing_variables.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/routes/deployment_page.hpp"
 #include "model/documents/fields.hpp"
@@ -22,6 +23,14 @@ void compare_copies(const Deployment& current, const Deployment& next, Differenc
                  {"moved_from", list(row.moved_from)}};
   };
   differences.compare("deployment " + current.service, summary(current), summary(next));
+}
+
+/// The version that the moved copy would run.
+std::string moved_package(const Deployment& current, const CopyMoveRequest& request,
+                          const FleetNodes& nodes) {
+  const Result<CopyChange> planned = plan_move(current, request.from, request.node, nodes);
+  const bool is_canary = planned && planned->next.canaries.contains(request.node);
+  return is_canary ? planned->next.canaries.at(request.node) : current.package;
 }
 
 template <class Body>
@@ -57,8 +66,9 @@ constexpr std::array copy_move_fields{
                                         "Return the deployment that would result, and change nothing")};
 constinit const DocumentType CopyMoveRequest::document = document_type<CopyMoveRequest>(copy_move_fields);
 
-CopyChanges::CopyChanges(DeployContext& node, DeploymentStore& table, FleetView& fleet)
-    : node_(node), table_(table), fleet_(fleet) {
+CopyChanges::CopyChanges(DeployContext& node, DeploymentStore& table, FleetView& fleet,
+                         PackageReplicas& replicas)
+    : node_(node), table_(table), fleet_(fleet), replicas_(replicas) {
   // clang-format off
   node.add_routes({
       change_route<AcceptedLoss, DeploymentPage>(
@@ -93,10 +103,27 @@ void CopyChanges::accept_loss(const std::string& service, const AcceptedLoss& re
 
 void CopyChanges::move(const std::string& service, const CopyMoveRequest& request, const Caller& by,
                        Done done) {
-  const auto plan = [request](const Deployment& current, const FleetNodes& nodes) {
-    return plan_move(current, request.from, request.node, nodes);
+  using Settings = Result<PackageReplicas::Settings>;
+  auto proceed = [this, service, request, by, done = std::move(done)](const Settings& settings) mutable {
+    const auto plan = [this, request, settings](const Deployment& current,
+                                                const FleetNodes& nodes) -> Result<CopyChange> {
+      Result<CopyChange> planned = plan_move(current, request.from, request.node, nodes);
+      if (!planned || planned->next.moved_from == current.moved_from) return planned;
+      if (!settings) {
+        planned->warnings.push_back(current.service + ": it is not known whether " + request.node +
+                                    " has its variables: " + settings.error().message());
+        return planned;
+      }
+      const Result<void> checked = check_variables_for_move(current.service, *find_node(nodes, request.node),
+                                                            settings->variables, nodes, *node_.vars);
+      if (!checked) return fail(checked.error());
+      return planned;
+    };
+    change(service, request.is_dry_run, by, plan, std::move(done));
   };
-  change(service, request.is_dry_run, by, plan, std::move(done));
+  const Deployment* const current = table_.snapshot().find(service);
+  if (current == nullptr || current->package.empty()) return proceed(fail(no_deployment(service)));
+  replicas_.read_settings(moved_package(*current, request, fleet_.nodes()), false, std::move(proceed));
 }
 
 void CopyChanges::change(const std::string& service, bool is_dry_run, const Caller& by, Plan plan,

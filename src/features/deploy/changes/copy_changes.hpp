@@ -5,6 +5,7 @@
 // Lifetime: the constructor's arguments outlive it. `done` may run inside the call that gets it.
 #pragma once
 
+#include "deploy/packages/package_replicas.hpp"
 #include "deploy/plans/stateful_plan.hpp"
 #include "deploy/reports/fleet_view.hpp"
 #include "deploy/routes/deployment_responses.hpp"
@@ -28,7 +29,7 @@ class CopyChanges {
   using Done = std::move_only_function<void(Result<DeploymentPage>)>;
 
   /// Registers its routes.
-  CopyChanges(DeployContext& node, DeploymentStore& table, FleetView& fleet);
+  CopyChanges(DeployContext& node, DeploymentStore& table, FleetView& fleet, PackageReplicas& replicas);
 
   void accept_loss(const std::string& service, const AcceptedLoss& request, const Caller& by, Done done);
   void move(const std::string& service, const CopyMoveRequest& request, const Caller& by, Done done);
@@ -43,6 +44,7 @@ class CopyChanges {
   DeployContext& node_;
   DeploymentStore& table_;
   FleetView& fleet_;
+  PackageReplicas& replicas_;
 };
 
 }  // namespace p2p

@@ -1,4 +1,4 @@
-// Warns when a deployment or a rollback brings a service to machines that lack one of its variables.
+// Finds the machines that a deployment, a rollback or a move would give a service without one of its variables.
 //
 // Threads: the main loop.
 #pragma once
@@ -13,5 +13,10 @@ namespace p2p {
 void add_missing_variables(DeploymentPage& page, const std::string& package,
                            const std::vector<std::string>& names, const FleetNodes& fleet,
                            const Variables& vars);
+
+/// conflict if the copy that is moved to `to` could not start there. `names`: the variables that it reads.
+[[nodiscard]] Result<void> check_variables_for_move(const std::string& service, const FleetNode& to,
+                                                    const std::vector<std::string>& names,
+                                                    const FleetNodes& fleet, const Variables& vars);
 
 }  // namespace p2p

@@ -6,6 +6,8 @@
 namespace p2p {
 namespace {
 
+constexpr const char* no_longer_placed = "its copy is no longer placed on this node";
+
 /// A running rollout reports such a failure itself, and so does the leader if it leaves a copy missing.
 bool lacks_deployed_version(const Deployment& deployment, const ServiceReport& report) {
   if (deployment.is_rolling() || (deployment.copies && report.package.empty())) return false;
@@ -42,13 +44,38 @@ void LocalServices::keep() {
   }
   keeper_.keep(orders);
   for (const ServiceKeeper::Order& order : orders)
-    if (const Deployment* const deployment = table_.snapshot().find(order.service))
+    if (const Deployment* const deployment = table_.snapshot().find(order.service)) {
+      end_disabling(*deployment, order.wanted);
       stop_if_replaced(*deployment, order.wanted);
+    }
+}
+
+/// `service disable` does not outlast a stateful copy:
+///
+///  1. The copy on db-1 is disabled for its last backup, which is restored on db-2. That moves the copy.
+///  2. db-1 shows it as placed elsewhere. It enables the service only once the folder is removed, so nothing starts.
+///  3. Later the copy is moved back, which stops it on db-2. It must then start on db-1.
+void LocalServices::end_disabling(const Deployment& deployment, const Wanted& wanted) {
+  const std::string& name = deployment.service;
+  if (!deployment.is_stateful() || !node_.loader.is_disabled(name)) {
+    left_disabled_.erase(name);
+    return;
+  }
+  const bool is_elsewhere = wanted.kind == Wanted::Kind::nothing;
+  if (is_elsewhere && keeper_.has_installed(name)) {
+    if (left_disabled_.insert(name).second) node_.loader.stand_by(name, no_longer_placed);
+    return;
+  }
+  // The node may have restarted since the removal. A folder that was put there by hand stays disabled.
+  const bool is_gone =
+      is_elsewhere && node_.loader.first_scan_done() && node_.services.find_folder(name) == nullptr;
+  if (!is_gone && !left_disabled_.contains(name)) return;
+  // A failure is retried at the next tick.
+  if (node_.loader.enable(name)) left_disabled_.erase(name);
 }
 
 /// Removing the folder takes ten seconds, in which a replaced copy would accept calls without having a store.
 void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted& wanted) {
-  constexpr const char* why = "its copy is no longer placed on this node";
   const std::string& name = deployment.service;
   const ServiceSlot* const slot = node_.services.find_folder(name);
   if (slot == nullptr) stopped_.erase(name);
@@ -64,9 +91,9 @@ void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted&
       node_.loader.is_busy(name))
     return;
   stopped_.insert(name);
-  node_.loader.stand_by(name, why);
+  node_.loader.stand_by(name, no_longer_placed);
   // An exclusive service that merely stands by is started again while it is placed here.
-  if (deployment.is_exclusive()) node_.services.disable(name, why, ServiceSlot::Lease::awaited);
+  if (deployment.is_exclusive()) node_.services.disable(name, no_longer_placed, ServiceSlot::Lease::awaited);
 }
 
 void LocalServices::add_problems(std::vector<FeatureProblem>& all) const {

@@ -25,13 +25,15 @@ class LocalServices {
   void add_problems(std::vector<FeatureProblem>& all) const;
 
  private:
+  void end_disabling(const Deployment& deployment, const Wanted& wanted);
   void stop_if_replaced(const Deployment& deployment, const Wanted& wanted);
 
   DeployContext& node_;
   const DeploymentStore& table_;
   const FleetView& fleet_;
   ServiceKeeper& keeper_;
-  std::set<std::string> stopped_;  // the services that `stop_if_replaced` has stopped
+  std::set<std::string> stopped_;        // the services that `stop_if_replaced` has stopped
+  std::set<std::string> left_disabled_;  // stateful copies that are no longer placed here, and still disabled
 };
 
 }  // namespace p2p

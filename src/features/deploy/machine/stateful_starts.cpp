@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "hosting/service_actions.hpp"
 #include "hosting/service_loader.hpp"
+#include "model/problems/unconfirmed_copy.hpp"
 
 namespace p2p {
 namespace {
@@ -12,7 +14,7 @@ namespace {
 constexpr PeerRoute table_version_route{
     .verb = "POST", .pattern = "/peer/deployments/version", .timeout = std::chrono::seconds(3)};
 /// A node that has just started needs a moment to find the others. After it, the start fails and is retried.
-constexpr std::chrono::seconds longest_confirmation_wait{20};
+constexpr std::chrono::seconds longest_confirmation_wait{20}, longest_coordinator_search{5};
 constexpr std::chrono::milliseconds confirmation_poll{200};
 /// Some commands, such as `deploy rm`, end before the stop that they cause.
 constexpr std::chrono::minutes kill_is_listed_for{10};
@@ -28,8 +30,11 @@ StatefulStarts::StatefulStarts(DeployContext& node, DeploymentStore& table, cons
                                                                        LiveService::Admitted done) {
     if (alive.expired()) return;
     node_.loop.post([this, alive, folder, respond = std::move(done)] {
-      if (!alive.expired()) admit(folder, node_.clock.now() + longest_confirmation_wait, respond);
+      if (!alive.expired()) admit(folder, node_.clock.now(), respond);
     });
+  };
+  node.actions.on_admin_restart = [this, alive = std::weak_ptr(alive_)](const std::string& folder) {
+    if (!alive.expired()) confirm_by_hand(folder);
   };
 }
 
@@ -47,7 +52,7 @@ void StatefulStarts::tick() {
 
 // ---------------------------------------------------------------- one start
 
-void StatefulStarts::admit(const std::string& folder, Instant until, const LiveService::Admitted& done) {
+void StatefulStarts::admit(const std::string& folder, Instant since, const LiveService::Admitted& done) {
   table_.refresh();
   // The cluster has no record of a manual copy. The keeper alone cannot tell one: a deployed copy may start before it has learned
   // of the installation, and may be retried just after the removal.
@@ -58,10 +63,10 @@ void StatefulStarts::admit(const std::string& folder, Instant until, const LiveS
   ask_for_version();
   const Obstacle obstacle = obstacle_by_table(folder);
   if (obstacle == Obstacle::empty) return look_for_data(folder, done);
-  if (obstacle == Obstacle::unconfirmed && node_.clock.now() < until) {
+  if (obstacle == Obstacle::unconfirmed && is_worth_waiting(folder, since)) {
     node_.loop.post_at(node_.clock.now() + confirmation_poll,
-                       [this, alive = std::weak_ptr(alive_), folder, until, done] {
-                         if (!alive.expired()) admit(folder, until, done);
+                       [this, alive = std::weak_ptr(alive_), folder, since, done] {
+                         if (!alive.expired()) admit(folder, since, done);
                        });
     return;
   }
@@ -70,10 +75,34 @@ void StatefulStarts::admit(const std::string& folder, Instant until, const LiveS
     return done({});
   }
   refused_[folder] = obstacle;
-  done(obstacle == Obstacle::elsewhere ? "it is stateful, and its copy is no longer placed on this node"
-                                       : "it is stateful, and no writer has confirmed that its copy is still "
-                                         "placed on this node; it starts when "
-                                         "one responds, see `p2p_admin coordinators`");
+  done(obstacle == Obstacle::elsewhere
+           ? "it is stateful, and its copy is no longer placed on this node"
+           : fmt::format("it is stateful, and {}; it starts when one responds, see `p2p_admin coordinators`",
+                         unconfirmed_copy_reason));
+}
+
+/// The node is not ready while a start waits, and `status` shows the reason only after it. A refused copy loses no time,
+/// since `retry_refused` starts it as soon as it is confirmed.
+bool StatefulStarts::is_worth_waiting(const std::string& folder, Instant since) const {
+  if (refused_.contains(folder)) return false;
+  const ClusterViewPtr view = node_.peers.members();
+  const bool knows_coordinator = std::ranges::any_of(view->members(), [](const ClusterMember& member) {
+    return member.role() == "coordinator" && member.is_living();
+  });
+  return node_.clock.now() - since <
+         (knows_coordinator ? longest_confirmation_wait : longest_coordinator_search);
+}
+
+/// An administrator may know what no coordinator can tell:
+///
+///  1. The only coordinator is lost for hours. db-1 boots, and refuses to start its copy.
+///  2. An administrator knows that the copy was not moved, and runs `service restart` there. The copy starts.
+///  3. If a coordinator later says that it was moved, it is stopped like any other former copy.
+void StatefulStarts::confirm_by_hand(const std::string& folder) {
+  const auto refused = refused_.find(folder);
+  if (refused == refused_.end() || refused->second != Obstacle::unconfirmed) return;
+  node_.log.warn("Deploy", "{}: an administrator starts it without the confirmation of a writer", folder);
+  have_run_.insert(folder);
 }
 
 void StatefulStarts::look_for_data(const std::string& folder, const LiveService::Admitted& done) {

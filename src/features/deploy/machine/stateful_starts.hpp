@@ -31,11 +31,13 @@ class StatefulStarts {
  private:
   enum class Obstacle { none, unconfirmed, elsewhere, empty };
 
-  void admit(const std::string& folder, Instant until, const LiveService::Admitted& done);
+  void admit(const std::string& folder, Instant since, const LiveService::Admitted& done);
   void look_for_data(const std::string& folder, const LiveService::Admitted& done);
   /// `empty` if that depends on the data folder.
   [[nodiscard]] Obstacle obstacle_by_table(const std::string& folder) const;
   void retry_refused();
+  [[nodiscard]] bool is_worth_waiting(const std::string& folder, Instant since) const;
+  void confirm_by_hand(const std::string& folder);
 
   [[nodiscard]] bool is_confirmed() const;
   void ask_for_version();
@@ -48,8 +50,8 @@ class StatefulStarts {
   const ServiceKeeper& keeper_;
   std::optional<std::uint64_t> confirmed_version_;  // as a coordinator has told it since this node's start
   bool is_asking_ = false;
-  std::size_t requests_ = 0;        // selects the coordinator to ask
-  std::set<std::string> have_run_;  // since this node's start, such as a program that has survived it
+  std::size_t requests_ = 0;                 // selects the coordinator to ask
+  std::set<std::string> have_run_;           // since this node's start, or confirmed by an administrator
   std::map<std::string, Obstacle> refused_;  // by folder
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

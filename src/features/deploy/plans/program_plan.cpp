@@ -101,7 +101,8 @@ std::vector<std::string> program_warnings(const Deployment* current, const Deplo
         fmt::format("{}: copies on machines that dial out ({}) are never listed as endpoints{}", next.service,
                     names_text(unlisted),
                     next.has_number() && needs_direct_nodes(next, fleet) ? ", so none is placed there" : ""));
-  if (next.has_number() && candidates > holders && (is_first || !current->has_number()))
+  if (next.has_number() && !next.is_stateful() && candidates > holders &&
+      (is_first || !current->has_number()))
     warnings.push_back(
         next.service +
         ": a copy that moves to another machine starts with an empty DATA_DIR; if it keeps data "

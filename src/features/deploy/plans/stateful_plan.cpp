@@ -134,11 +134,18 @@ Result<void> check_destination(const Deployment& current, const std::string& fro
   };
   if (!node->responds()) return refuse(to + " is off, or does not respond");
   if (node->row.level() < stateful_level) return refuse("p2p_admin on " + to + " is too old for 'stateful'");
+  if (!can_run(*node, current)) return refuse("p2p_admin on " + to + " is too old for this service");
+  if (!can_take_copy(*node))
+    return refuse(fmt::format("{0} is drained, so it would not serve; first run `p2p_admin resume {0}`", to));
+  if (!node->problem.empty()) return refuse(to + " cannot store deployments: " + node->problem);
   if (std::ranges::count(node->neighbours, from, &NodeRow::id) > 0)
     return refuse(fmt::format("{} and {} share a services folder, so both run it", from, to));
-  if (const ServiceReport* const report = node->report(current.service);
-      report != nullptr && report->is_by_hand)
+  const ServiceReport* const report = node->report(current.service);
+  if (report != nullptr && report->is_by_hand)
     return refuse(to + " has a manually installed copy, which you must remove first");
+  if (report != nullptr && report->readiness() == Readiness::disabled)
+    return refuse("it is still disabled on " + to +
+                  "; try again when that machine has removed its former copy");
   return {};
 }
 
@@ -362,7 +369,13 @@ Result<CopyChange> plan_move(const Deployment& current, std::string from, const 
   forget_data(next, to);
   next.data_nodes.insert(std::ranges::lower_bound(next.data_nodes, to), to);
   std::vector<std::string> warnings = move_warnings(next, from, to, fleet);
-  if (has_earlier_files)
+  const FleetNode* const former = find_node(fleet, from);
+  const bool leaves_no_data = former != nullptr && former->responds() && !former->has_data(current);
+  if (has_earlier_files && leaves_no_data)
+    warnings.push_back(
+        fmt::format("{}: its data folder on {} is empty, so it returns to the files that it has left on {}",
+                    service, from, to));
+  else if (has_earlier_files)
     warnings.push_back(
         fmt::format("{}: {} has held a copy before, and starts with those outdated files unless a backup is "
                     "restored there first",

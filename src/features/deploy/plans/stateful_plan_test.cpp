@@ -145,6 +145,25 @@ TEST_F(StatefulPlans, a_move_needs_one_source_and_a_machine_that_can_take_the_co
   EXPECT_THAT(message_of(plan_move(*db_, "a", "b", fleet_)), HasSubstr("b is off"));
 }
 
+TEST_F(StatefulPlans, a_move_is_refused_if_the_copy_would_not_serve_there) {
+  ASSERT_EQ(deploy(on("a")), "a");
+  const auto refusal = [&] { return message_of(plan_move(*db_, "", "b", fleet_)); };
+  fleet_[1].row.state = "draining";
+  EXPECT_THAT(refusal(), HasSubstr("p2p_admin resume b"));
+  fleet_[1].row.state = fleet_[0].row.state;
+  fleet_[1].reports["db"].stated_readiness = Readiness::disabled;
+  EXPECT_THAT(refusal(), HasSubstr("still disabled on b"));
+  fleet_[1].reports["db"].is_by_hand = true;
+  EXPECT_THAT(refusal(), HasSubstr("manually installed"));
+}
+
+TEST_F(StatefulPlans, the_only_files_are_not_called_outdated) {
+  ASSERT_EQ(deploy(on("a")), "a");
+  ASSERT_EQ(store(plan_move(*db_, "", "b", fleet_)), "b");
+  fleet_[1].reports["db"].has_data = false;
+  EXPECT_THAT(plan_move(*db_, "", "a", fleet_).value().warnings.back(), HasSubstr("returns to the files"));
+}
+
 TEST_F(StatefulPlans, there_is_no_loss_to_accept_while_the_folder_has_files) {
   ASSERT_EQ(deploy(on("a")), "a");
   fleet_[0].reports["db"].has_data = true;

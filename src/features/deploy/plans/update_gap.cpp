@@ -17,6 +17,11 @@ std::string one_batch_warning(const Deployment& next, const ProgramFacts* progra
                               bool has_old_version) {
   if (next.is_exclusive())
     return next.service + " is unavailable during each update, because it is exclusive";
+  // Neither another port nor a copy with other data would help.
+  if (next.is_stateful())
+    return next.service + " is stateful, so its old version stops before the new one starts, and " +
+           (is_single ? "each update leaves a gap"
+                      : "updating all copies at once leaves a gap; to avoid that, use a smaller --batch");
   const bool has_port = program != nullptr && program->has_port;
   const char* cause = "reload = \"stop-first\"";
   if (program != nullptr) cause = has_port ? "a fixed port" : "no port";

@@ -40,6 +40,10 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
     for (const NodeRow& node : nodes)
       if (deployment.is_placed_on(node)) placed.emplace_back(node.id);
     for (const auto& [id, package] : deployment.canaries) canaries.emplace_back(id);
+    std::string former;  // the live machine from which a copy was moved last
+    for (const std::string& id : deployment.moved_from)
+      if (const auto row = std::ranges::find(nodes, id, &NodeRow::id); row != nodes.end() && !is_away(*row))
+        former = id;
     const MissedData missed = missed_data(deployment, nodes);
     all.emplace_back(deployment.service,
                      Value{{"is_rolling", deployment.is_rolling()},
@@ -50,6 +54,7 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
                            {"file", deployment.file()},
                            {"is_stateful", deployment.is_stateful()},
                            {"absent", Array(absent.begin(), absent.end())},
+                           {"moved_from", former},
                            {"data_lost_on", Array(missed.lost_on.begin(), missed.lost_on.end())},
                            {"data_left_on", Array(missed.left_on.begin(), missed.left_on.end())},
                            {"nodes", std::move(placed)},

@@ -109,7 +109,8 @@ class DeploymentPlanner {
     compare_machines(differences);
     if (differences.empty()) add_copy_repairs(entry_.object(), page_, differences, plan_);
     DeployedIds leaving = ids_without(deployed_machines(page_, input_.now, false), wanted_);
-    std::string why = lack_of_variable(leaving);
+    std::string why = forgotten_file();
+    if (why.empty()) why = lack_of_variable(leaving);
     if (why.empty() && differences.empty()) {
       add_placement_remainders();
       return {};
@@ -139,6 +140,17 @@ class DeploymentPlanner {
  private:
   void warn(const std::string& text) {
     warnings_.push_back({fmt::format("deploy {}: {}", entry_.request.service, text)});
+  }
+
+  /// As in `deploy`: a worker would become another copy of the web server that shares its folder.
+  [[nodiscard]] std::string forgotten_file() const {
+    const Value& file = page_["definition"]["file"];
+    if (!file.is_string() || !entry_.request.file.empty() ||
+        page_["package"] == Value(entry_.request.package))
+      return {};
+    return fmt::format(
+        R"(it was deployed with --file {0}, but its entry has no `file`; add file = "{0}", or change the service with file = "service.toml")",
+        file.as_string());
   }
 
   /// Resolving a name searches all machines, so ids are spared that.
@@ -329,9 +341,16 @@ class DeploymentPlanner {
   /// with the labels or variables that are meant for the new one.
   [[nodiscard]] std::string expected_refusal() const {
     const auto found = known_.previews.find(entry_.request.service);
-    if (found == known_.previews.end() || found->second || !page_["definition"].is_object()) return {};
+    if (found == known_.previews.end() || found->second) return {};
     const Error& error = found->second.error();
     if (error.code() == Errc::node_not_found || is_fault_of_file(error)) return {};
+    // No step moves data, and the dry run has already used the file's labels.
+    const bool is_certain = error.detail()["reason"] == Value("stateful") ||
+                            (error.code() == Errc::conflict && plan_.steps.empty() && !input_.prunes);
+    if (const Value& hint = error.detail()["hint"]; is_certain)
+      return "the coordinator would refuse it: " + error.message() +
+             (hint.is_string() ? "; " + hint.as_string() : "");
+    if (!page_["definition"].is_object()) return {};
     const std::set<std::string> guards = dependencies().guards;
     for (const ApplyStep& step : plan_.steps)
       for (const std::string& changed : step.dependencies.changes)

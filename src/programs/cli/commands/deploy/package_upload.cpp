@@ -9,6 +9,7 @@
 
 #include "archive/settings_file.hpp"
 #include "base/files/file_io.hpp"
+#include "base/text/toml.hpp"
 #include "cli/output/cells.hpp"
 #include "client/response_error.hpp"
 #include "deploy/plans/new_settings.hpp"
@@ -52,13 +53,27 @@ std::string_view name_declared_in(std::string_view line) {
   return is_service_name(name) ? name : std::string_view();
 }
 
+constexpr const char* main_sources[]{"main.py", "main.cpp", "main.js", "main.mjs", "main.ts"};
+
+/// The machines would report these errors only during the rollout, and as those of service.toml.
+Result<void> check_chosen_settings(const LocalPackage& package, const std::filesystem::path& folder,
+                                   const std::string& file) {
+  const std::string path = (folder / file).string();
+  const Result<TomlNode> settings = read_toml(packaged_service_toml(package.archive));
+  if (!settings) return fail(Errc::invalid_params, path + ':' + settings.error().message());
+  std::error_code error;
+  const auto is_present = [&](const char* main) { return std::filesystem::exists(folder / main, error); };
+  if (!settings->members.empty() || std::ranges::any_of(main_sources, is_present)) return {};
+  return fail(Errc::invalid_params, path + ": has no settings, so nothing would run; add a [program] table");
+}
+
 }  // namespace
 
 std::string declared_name_problem(const LocalPackage& package, const std::string& service) {
   constexpr std::size_t max_source_bytes = std::size_t{4} << 20;
   if (program_facts_in(package.archive)) return {};
   std::string problem;
-  for (const char* const main : {"main.py", "main.cpp", "main.js", "main.mjs", "main.ts"}) {
+  for (const char* const main : main_sources) {
     std::string text = read_package_file(package.archive, main, max_source_bytes).value_or("");
     std::ranges::replace(text, '\t', ' ');
     for (const auto line : std::views::split(text, '\n')) {
@@ -94,8 +109,11 @@ Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::pat
       });
   if (is_shown && spooled > 0) cli.terminal.note("\r\x1b[K");
   if (!package) return fail(package.error());
-  return LocalPackage{*std::move(package),
+  LocalPackage packed{*std::move(package),
                       *spool ? ArchiveFile(*std::move(spool)) : ArchiveFile(std::move(bytes))};
+  if (auto checked = file.empty() ? Result<void>() : check_chosen_settings(packed, folder, file); !checked)
+    return fail(checked.error());
+  return packed;
 }
 
 void describe_settings(const LocalPackage& package, Value& body) {

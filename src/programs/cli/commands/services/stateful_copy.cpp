@@ -36,6 +36,9 @@ Result<int> change_copy(const Invocation& args, CliContext& cli, NodeSession& se
   if (!changed) return fail(changed.error());
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, *changed);
+  else if (verb == "move" && (*plan)["changes"].size() == 0)
+    cli.terminal.out(
+        fmt::format("{} is already placed on {}; nothing was changed\n", name, args.text("node")));
   else
     cli.terminal.out(outcome + '\n');
   return 0;
