@@ -67,18 +67,18 @@ class Applications(NetworkCase):
             tar.addfile(tarfile.TarInfo("rows"))
         self.assert_refused(self.ctl.ran("service", "restore", "shop", archive, "--yes"))
 
-    def assert_another_name_works(self):
+    def deploy_worker(self):
         files = program_files(PROGRAM) | {"worker.toml": self.installed + "# the worker\n"}
-        deployed = self.deploy(files, "--name", "worker", "--file", "worker.toml")
-        self.assertEqual(deployed.returncode, 0, deployed)
-        self.assertIn("# the worker", (self.web.home / "services/worker/service.toml").read_text())
+        return self.deploy(files, "--name", "worker", "--file", "worker.toml")
 
     def test_an_old_worker_gets_nothing_that_it_would_ignore(self):
         self.start(NEW, OLD)
         self.assert_new_keys_are_refused()
         self.assert_commands_are_refused()
         self.assert_backups_are_refused()
-        self.assert_another_name_works()
+        deployed = self.deploy_worker()  # only the writer has to know --file
+        self.assertEqual(deployed.returncode, 0, deployed)
+        self.assertIn("# the worker", (self.web.home / "services/worker/service.toml").read_text())
 
     def test_an_old_coordinator_gets_nothing_that_it_would_ignore(self):
         self.start(OLD, NEW)
@@ -86,11 +86,12 @@ class Applications(NetworkCase):
         self.assert_commands_are_refused()
         self.assert_refused(self.ctl.ran("runbook", "set", "nightly", "--in", "shop", "--", "touch", self.mark))
         self.assertEqual(self.ctl.json("runbook", "ls")["runbooks"], [])
-        self.assert_another_name_works()
+        self.assert_refused(self.deploy_worker())
+        self.assertFalse((self.web.home / "services/worker").exists())
 
     def test_release_1_4_0_opens_a_table_that_knows_of_data(self):
         self.start(NEW, NEW)
-        self.ctl.run("run", "--in", "shop", "--", "sh", "-c", 'touch "$DATA_DIR/rows"')
+        self.ctl.run("run", "--in", "shop", "--", 'touch "$DATA_DIR/rows"')
         until(lambda: self.ctl.json("deploy", "ls", "shop").get("data_nodes") == ["web"], self.ctl.text, 90)
         package = self.package()
         self.ctl.stop()
