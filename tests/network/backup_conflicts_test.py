@@ -51,7 +51,7 @@ class BackupConflicts(BackupCase):
         rollout = self.release("cd $DATA_DIR; rm broken; touch begun; sleep 4; touch ended")
         until((self.data / "begun").exists, self.ctl.text, 60)
         self.restore(archive(("rows", b"new\n")))
-        self.assertTrue((self.data / ".p2p-restore/former/ended").exists())
+        self.assertTrue((self.data / ".p2p-restore/replaced-1/ended").exists())
         self.assertEqual(rollout.wait(60), 0, self.ctl.text()[-2000:])
 
     def test_a_running_command_is_named_and_its_write_fails_the_backup(self):

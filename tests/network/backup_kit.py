@@ -4,6 +4,7 @@ import contextlib
 import io
 import os
 import random
+import shutil
 import signal
 import subprocess
 import tarfile
@@ -47,6 +48,7 @@ class BackupCase(HubCase):
 
     def setUp(self):
         self.restore(archive(("rows", b"old\n")))
+        shutil.rmtree(self.data / ".p2p-restore", ignore_errors=True)
         self.data.with_name("db.log").write_text("")
 
     def log(self, machine=None):

@@ -58,7 +58,7 @@ class ServiceBackup(BackupCase):
             until(lambda: self.db1.text().count("being backed up") > stops, self.db1.text)
             self.restart_node(meanwhile=(self.data / "stubborn").unlink)
             self.assertNotEqual(client.wait(60), 0)
-            self.assertIn(b"no backup was made", client.stderr.read())
+            self.assertRegex(client.stderr.read(), b"no backup was made.*reads nothing for one minute")
         self.assertEqual([(path.name, path.read_text()) for path in self.ctl.home.glob("db.tar*")], [("db.tar", "older")])
         until(lambda: self.log()[-1:] == ["start old"], self.db1.text, 60)
 
@@ -86,6 +86,8 @@ class ServiceBackup(BackupCase):
                              (archive(rows, ("disk", {"type": tarfile.BLKTYPE})), "device")):
             self.assertRegex(self.restore(content, code=2), "nothing was replaced: .*" + why)
         work = self.data / ".p2p-restore"
+        work.mkdir()
+        os.chown(work, self.db1.user, self.db1.user)
         on_db1 = ("nsenter", "--mount", "--target", self.db1.node.pid)
         done(*on_db1, "mount", "-t", "tmpfs", "-o", f"size=8m,uid={self.db1.user}", "tmpfs", work)
         self.addCleanup(done, *on_db1, "umount", "--lazy", work)
@@ -129,7 +131,7 @@ class ServiceBackup(BackupCase):
 
     def test_the_restore_on_another_machine_moves_the_copy_for_good(self):
         self.works("backup", "db", "db.tar")
-        self.assertIn("is empty", self.works("backup", "db", "db.tar", "--node", "db2", code=5))
+        self.assertRegex(self.works("backup", "db", "db.tar", "--node", "db2", code=5), "(?s)present data is on db1.*is empty")
         self.db1.stop(signal.SIGKILL)
         until(lambda: "db1" not in self.ctl.nodes(), self.ctl.text, 90)
         before = self.log()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
+import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
@@ -23,6 +24,8 @@ from .waiting import blocking, sleep
 _PIECE_BYTES = 256 * 1024
 _POLL_SECONDS = 0.3
 _MAX_UNREADY_SECONDS = 60  # a moved copy is not ready until its node has installed it
+_MAX_STUCK_SECONDS = 3  # its node may not have the service's variables yet
+_COMPRESSED_ENDINGS = (".gz", ".tgz", ".bz2", ".xz", ".zst", ".zip")
 _MAX_START_SECONDS = 7200
 
 File = str | os.PathLike[str] | BinaryIO
@@ -109,17 +112,29 @@ def _target(file: File) -> Iterator[tuple[BinaryIO, Callable[[], object]]]:
             os.unlink(partial)
 
 
+async def _receive_archive(channel: Channel) -> Frame:
+    try:
+        return await channel._receive(None)
+    except Unreachable as error:
+        error.hint = "no backup was made; the node ends one whose client reads nothing for one minute, or for ten with `live`"
+        raise
+
+
 async def backup_service(session: Session, /, service: str, file: File, *, node: str | None = None, live: bool = False,
                          dry_run: bool = False, on_progress: Progress | None = None) -> DataTransfer:
-    """Writes the service's data as a tar archive to a path or a binary stream. The copy is stopped meanwhile, unless `live` is
-    set. `node` is an id. `on_progress` gets the number of bytes so far."""
+    """Writes the service's data as a tar archive to a path, a binary stream, or "-" for standard output. The copy is stopped
+    meanwhile, unless `live` is set. `node` is an id. `on_progress` gets the number of bytes so far."""
     transfer = _planned(await _plan(session, service, "live-backup" if live else "backup", node))
+    if isinstance(file, (str, os.PathLike)) and os.fspath(file).endswith(_COMPRESSED_ENDINGS):
+        transfer.warnings.append(f"{os.fspath(file)}: the archive is a plain tar file, despite this name")
+        warn(transfer.warnings[-1])
     if dry_run:
         return transfer
+    file = sys.stdout.buffer if file == "-" else file
     params = {"service": transfer.service, "live": live}
     with _target(file) as (stream, complete), await open_channel(session, transfer.node, "backup", params, "") as channel:
         size = 0
-        while (frame := await channel._receive(None)).type != "end":
+        while (frame := await _receive_archive(channel)).type != "end":
             if frame.type == "data":
                 await blocking(functools.partial(stream.write, frame.data))
                 size += len(frame.data)
@@ -148,12 +163,16 @@ async def _upload(channel: Channel, stream: BinaryIO, transfer: DataTransfer, on
 
 
 async def _await_moved_copy(session: Session, transfer: DataTransfer) -> None:
-    began = hopeful_at = time.monotonic()
+    began = hopeful_at = unstuck_at = time.monotonic()
     moved = f"{transfer.service}: its data is restored and its copy has moved to {transfer.node}"
     while (plan := await _plan(session, transfer.service, "backup", transfer.node)).get("state") != "ready":
         now = time.monotonic()
         if plan.get("state") == "starting":
             hopeful_at = now
+        if not plan.get("remedy"):
+            unstuck_at = now
+        if now - unstuck_at > _MAX_STUCK_SECONDS:
+            raise Unavailable(f"{moved}, but it is not ready: {plan.get('reason')}", member(plan, "remedy", str))
         if now - hopeful_at > _MAX_UNREADY_SECONDS:
             raise Unavailable(f"{moved}, but it is not ready: {plan.get('reason')}")
         if now - began > _MAX_START_SECONDS:
@@ -163,17 +182,18 @@ async def _await_moved_copy(session: Session, transfer: DataTransfer) -> None:
 
 async def restore_service(session: Session, /, service: str, file: File, *, node: str | None = None, source: str | None = None,
                           dry_run: bool = False, on_progress: Progress | None = None) -> DataTransfer:
-    """Replaces the service's data with a tar archive from a path or a binary stream. If the node with the id `node` has no
-    copy, a stateful copy moves there; `source` says from which node, if there are several. If this call is interrupted before
-    the move, `p2p_admin status` says so, and the call can be repeated."""
+    """Replaces the service's data with a tar archive from a path, a binary stream, or "-" for standard input. If the node with
+    the id `node` has no copy, a stateful copy moves there; `source` says from which node, if there are several. If this call is
+    interrupted before the move, `p2p_admin status` says so, and the call can be repeated."""
     plan = await _plan(session, service, "restore", node)
     transfer = _planned(plan)
     move_path = path_of("deployments", transfer.service, "move")
-    move = {"node": transfer.node, **({"from": source} if source else {})}
+    move = {"node": transfer.node, "after_restore": True, **({"from": source} if source else {})}
     if plan.get("needs_move"):
         transfer.warnings.extend(optional(await session.post(move_path, {**move, "dry_run": True}), "warnings", list) or [])
     if dry_run:
         return transfer
+    file = sys.stdin.buffer if file == "-" else file
     with contextlib.ExitStack() as stack:
         stream = stack.enter_context(open(file, "rb")) if isinstance(file, (str, os.PathLike)) else file
         channel = stack.enter_context(await open_channel(session, transfer.node, "restore", {"service": transfer.service}, ""))

@@ -27,7 +27,8 @@ struct TarTotals {
 };
 
 struct TarOptions {
-  /// Names at the top of the folder that are left out with a warning, each with its reason.
+  /// Names at the top of the folder that are left out with a warning, each with its reason. With an empty reason, writing
+  /// gives no warning.
   std::map<std::string, std::string, std::less<>> left_out{};
   /// Gets "PATH: what has happened" for each entry that is left out, is altered, points outside, or changes while it is read.
   std::function<void(const std::string&)> warn;

@@ -87,6 +87,7 @@ class FolderTarWriter {
       if (depth > max_tar_depth || path.size() > max_tar_path)
         return fail(Errc::too_large, shown_tar_path(path) + ": the path is too long or too deep; shorten it");
       const auto left_out = options_.left_out.find(path);
+      if (left_out != options_.left_out.end() && left_out->second.empty()) continue;
       const Result<void> added = left_out == options_.left_out.end()
                                      ? add_entry(folder, name, path, depth)
                                      : warn(path, "left out, because " + left_out->second);
@@ -158,6 +159,9 @@ class FolderTarWriter {
     libarchive.entry_set_perm(entry.get(), facts.st_mode & ALLPERMS);
     libarchive.entry_set_uid(entry.get(), facts.st_uid);
     libarchive.entry_set_gid(entry.get(), facts.st_gid);
+    // libarchive writes the time as 11 octal digits.
+    if (facts.st_mtim.tv_sec < 0 || facts.st_mtim.tv_sec >= std::int64_t{1} << 33)
+      (void)warn(path, "its time is not between 1970 and 2242, so the nearest one in that range is saved");
     libarchive.entry_set_mtime(entry.get(), facts.st_mtim.tv_sec, 0);
     libarchive.entry_set_size(entry.get(), S_ISREG(facts.st_mode) && link.empty() ? facts.st_size : 0);
     if (S_ISLNK(facts.st_mode))

@@ -28,6 +28,11 @@ std::string data_path_of(const TaskContext& task) {
   return {};
 }
 
+std::string service_of(const TaskContext& task) {
+  const Value& service = task.params["service"];
+  return service.is_string() ? service.as_string() : "SERVICE";
+}
+
 /// Only an estimate, for the client's progress.
 std::uint64_t estimate_data_size(const std::string& path) {
   namespace fs = std::filesystem;
@@ -48,14 +53,20 @@ std::uint64_t estimate_data_size(const std::string& path) {
 class ArchiveSession {
  public:
   explicit ArchiveSession(TaskContext& task)
-      : client(task.channel), node_(task.descriptors.empty() ? UniqueFd() : std::move(task.descriptors[0])) {
+      : client(task.channel),
+        service(service_of(task)),
+        node_(task.descriptors.empty() ? UniqueFd() : std::move(task.descriptors[0])) {
     client.set_timeout(longest_stall);
   }
 
   Channel& client;
+  const std::string service;
+  bool was_running = false;  ///< the copy, when `stop_copy` stopped it
 
-  [[nodiscard]] TarOptions tar_options() {
-    return {.left_out = {{launcher::restore_folder_name, "it is for the data that a restore sets aside"},
+  /// Every backup after a restore meets the restore's folder, which is no reason for a warning.
+  [[nodiscard]] TarOptions tar_options(bool is_backup) {
+    return {.left_out = {{launcher::restore_folder_name,
+                          is_backup ? "" : "it is for the data that a restore sets aside"},
                          {launcher::lost_and_found_name, "it belongs to the file system"}},
             .warn = [this](const std::string& text) { warn(text); }};
   }
@@ -75,6 +86,7 @@ class ArchiveSession {
     if (auto told = client.send(Value{{"op", "stopping"}}); !told) return told;
     const Result<Value> stopped = ask_node(Value{{"op", "stop"}});
     if (!stopped) return fail(stopped.error());
+    was_running = (*stopped)["was_running"] == Value(true);
     if (const Value& warning = (*stopped)["warning"]; warning.is_string()) warn(warning.as_string());
     if (const std::vector<std::string> others = processes_with_data(path); !others.empty())
       warn(
@@ -94,6 +106,11 @@ class ArchiveSession {
     return ask_node(Value{{"op", "finish"}, {"entries", totals->entries}, {"bytes", totals->bytes}});
   }
 
+  [[nodiscard]] std::string way_back(const std::string& path) const {
+    return fmt::format("run `tar c -C {} . | p2p_admin service restore {} -` as root on the copy's machine",
+                       path, service);
+  }
+
   /// Returns the task's exit status. `success` and `failure` say what has become of the data.
   int report(const Result<TarTotals>& totals, const Result<Value>& copy, std::string_view success,
              std::string_view failure, const std::string& former = {}) {
@@ -105,7 +122,8 @@ class ArchiveSession {
                              {"former", former.empty() ? Value() : Value(former)}});
     const Error& cause = totals ? copy.error() : totals.error();
     std::string text = totals ? std::string(success) : fmt::format("{}: {}", failure, cause.message());
-    if (!former.empty()) text += " (the former data is in " + former + ')';
+    if (!former.empty())
+      text += " (the former data is in " + former + "; to go back, " + way_back(former) + ')';
     if (!copy)
       text += (totals ? ", but the copy" : "; the copy") + (" is not running: " + copy.error().message());
     return send_last(fail(cause.code(), text, cause.detail()));
@@ -137,7 +155,11 @@ Result<TarTotals> send_data_folder(ArchiveSession& session, const std::string& p
   const UniqueFd folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!folder) return system_failure(path, "open");
   // After the loss of a disk, an empty archive would take the place of the last good one.
-  const auto no_data = [&] { return fail(Errc::not_found, path + " is empty; check --node"); };
+  const auto no_data = [&] {
+    return fail(Errc::not_found,
+                fmt::format("{} is empty; `p2p_admin deploy ls {}` lists the machines that have data", path,
+                            session.service));
+  };
   if (launcher::has_files(path) == false) return no_data();
   Result<void> ready = session.client.send(Value{{"op", "begin"}, {"size", estimate_data_size(path)}});
   if (ready && !is_live) ready = session.stop_copy(path);
@@ -146,9 +168,12 @@ Result<TarTotals> send_data_folder(ArchiveSession& session, const std::string& p
   const auto send = [&](std::string_view bytes) -> Result<void> {
     Result<void> sent = session.client.send(Channel::Type::data, bytes);
     if (sent || sent.error().code() != Errc::timeout) return sent;
-    return fail(Errc::timeout, "the client has stopped reading");
+    return fail(Errc::timeout,
+                is_live
+                    ? "the client has read nothing for ten minutes"
+                    : "the client has read nothing for one minute; write to a faster file, or use --live");
   };
-  Result<TarTotals> totals = write_folder_tar(folder.get(), send, session.tar_options());
+  Result<TarTotals> totals = write_folder_tar(folder.get(), send, session.tar_options(/*is_backup=*/true));
   if (!totals) return totals;
   if (totals->entries == 0) return no_data();
   if (const DataStamp after = is_live ? DataStamp() : stamp_of_data(path); after.digest != before.digest)
@@ -172,11 +197,31 @@ Result<TarTotals> receive_data_folder(ArchiveSession& session, RestoreFolder& fo
       if (!frame->body.empty()) return frame->body;
     }
   };
-  Result<TarTotals> totals = read_folder_tar(receive, incoming->get(), session.tar_options());
+  Result<TarTotals> totals =
+      read_folder_tar(receive, incoming->get(), session.tar_options(/*is_backup=*/false));
   if (!totals) return totals;
   if (totals->entries == 0) return fail(Errc::invalid_params, "the archive has no files; use another backup");
   if (auto synced = folder.sync_incoming(); !synced) return fail(synced.error());
   return totals;
+}
+
+/// Returns whether the archive resembles the data that has been set aside.
+bool review_restore(ArchiveSession& session, const RestoreFolder& folder,
+                    const RestoreFolder::Settled& settled) {
+  if (!settled.kept.empty())
+    session.warn(fmt::format(
+        "the data from before an earlier restore stays in {}, because the copy is not known to have worked "
+        "with what replaced it; to go back to it, {}",
+        settled.kept, session.way_back(settled.kept)));
+  for (const std::string& path : {settled.kept, settled.former}) {
+    if (!folder.is_unlike_archive(path)) continue;
+    session.warn(fmt::format(
+        "the archive has no top-level name in common with the former data, so {} may not find its files; "
+        "check that it is this service's, and was made with `tar -C DIR .`; to go back, {}",
+        session.service, session.way_back(path)));
+    return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -205,9 +250,9 @@ int serve_restore(TaskContext& task) {
           : receive_data_folder(session, *folder);
   if (totals)
     if (auto stopped = session.stop_copy(data_path_of(task)); !stopped) totals = fail(stopped.error());
-  std::string former;
+  RestoreFolder::Settled outcome;
   if (totals) {
-    const Result<void> exchanged = folder->exchange();
+    const Result<void> exchanged = folder->exchange(session.was_running);
     const Result<RestoreFolder::Settled> settled = folder->settle();
     if (!settled)
       return session.send_last(
@@ -217,16 +262,19 @@ int serve_restore(TaskContext& task) {
     if (!settled->is_replaced)
       totals = fail(exchanged ? Error(Errc::conflict, "another process has changed the folder")
                               : exchanged.error());
-    former = settled->former;
+    outcome = *settled;
   }
+  const bool is_plausible = totals && review_restore(session, *folder, outcome);
   const auto tidy = [&] {
     if (folder->is_interrupted()) return;
     if (auto tidied = folder->tidy(); !tidied) session.warn(tidied.error().message());
   };
   if (!totals) tidy();  // the copy may need the room
   const Result<Value> copy = session.finish(totals);
+  if (is_plausible && copy && (*copy)["state"] == Value("running"))
+    if (auto noted = folder->note_proven(); !noted) session.warn(noted.error().message());
   if (totals) tidy();
-  const int status = session.report(totals, copy, success, failure, former);
+  const int status = session.report(totals, copy, success, failure, outcome.former);
   if (!totals) session.drain_client(task.clock);
   return status;
 }

@@ -13,6 +13,10 @@
 namespace p2p {
 namespace {
 
+/// An interrupted transfer lasts until the copy has started again, and its user may already have repeated the command.
+constexpr std::chrono::seconds longest_wait_for_transfer{5};
+constexpr std::chrono::milliseconds transfer_check_interval{100};
+
 Result<DataOperation> read_operation(const ChannelRequest& request, bool is_restore) {
   if (!request.user.empty())
     return fail(Errc::invalid_params, "as: the service's own account is always used; leave it out");
@@ -60,13 +64,28 @@ class DataArchiveFeature final : public Feature {
   }
 
   void open(bool is_restore, const ChannelRequest& request, SocketDone done) {
+    open_by(node_.clock.now() + longest_wait_for_transfer, is_restore, request, std::move(done));
+  }
+
+  void open_by(Instant deadline, bool is_restore, const ChannelRequest& request, SocketDone done) {
     const Result<DataOperation> operation = read_operation(request, is_restore);
     if (!operation) return done(fail(operation.error()));
     const Result<std::string> folder = folder_of(request.params["service"].as_string());
     if (!folder) return done(fail(folder.error()));
-    if (transfers_.contains(*folder) || restores_.is_unfinished(*folder))
-      return done(fail(Errc::conflict,
-                       *folder + ": another backup or restore has not ended yet; try again afterwards"));
+    if (node_.is_stopping) return done(fail(Errc::unavailable, "the node is stopping"));
+    if (transfers_.contains(*folder) || restores_.is_unfinished(*folder)) {
+      if (node_.clock.now() >= deadline)
+        return done(fail(Errc::conflict,
+                         *folder +
+                             ": another backup or restore has not ended yet; if it was interrupted, it ends "
+                             "when the copy has started again; try again afterwards"));
+      node_.loop.post_at(node_.clock.now() + transfer_check_interval,
+                         [this, alive = std::weak_ptr(alive_), deadline, is_restore, request,
+                          done = std::move(done)]() mutable {
+                           if (!alive.expired()) open_by(deadline, is_restore, request, std::move(done));
+                         });
+      return;
+    }
     // The transfer waits for a rollout, since this node may not have heard yet that it has ended.
     if (*operation != DataOperation::live_backup && !node_.placements->is_rolling(*folder))
       if (auto possible = check_may_stop(node_, *folder); !possible) return done(fail(possible.error()));
@@ -75,9 +94,10 @@ class DataArchiveFeature final : public Feature {
     transfers_[*folder] = std::make_unique<DataTransfer>(
         node_, loop_, restores_, DataTransfer::Order{*folder, *operation, request.id, request.caller},
         std::move(ends->first), [this, name = *folder] { transfers_.erase(name); });
-    TaskRequest task{.kind = is_restore ? "restore" : "backup",
-                     .params = Value{{"live", *operation == DataOperation::live_backup}},
-                     .service = TaskService{.name = *folder, .needs_only_data = true}};
+    TaskRequest task{
+        .kind = is_restore ? "restore" : "backup",
+        .params = Value{{"service", *folder}, {"live", *operation == DataOperation::live_backup}},
+        .service = TaskService{.name = *folder, .needs_only_data = true}};
     task.descriptors.push_back(std::move(ends->second));
     node_.channels.start_task(std::move(task), std::move(done));
   }
@@ -86,6 +106,7 @@ class DataArchiveFeature final : public Feature {
   Loop& loop_;
   UnfinishedRestores restores_;
   std::map<std::string, std::unique_ptr<DataTransfer>> transfers_;  // by folder
+  const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "launcher/data_folder.hpp"
 #include "model/documents/fields.hpp"
+#include "model/unready_reasons.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -18,6 +19,7 @@ constexpr std::array data_plan_fields{
     field<&DataPlan::state>("state", "Of the copy on that node; unknown if the service is not deployed")
         .one_of("ready|starting|unready|absent|unknown"),
     field<&DataPlan::reason>("reason", "Why it is not ready"),
+    field<&DataPlan::remedy>("remedy", "What to do if it cannot become ready by itself; otherwise empty"),
     field<&DataPlan::steps>("steps", "What will happen, for people"),
     field<&DataPlan::warnings>("warnings")};
 constinit const DocumentType DataPlan::document =
@@ -71,7 +73,19 @@ Result<void> describe_copy(const ServiceCopies& deployed, DataOperation operatio
                             is_restore ? ", or restore on another one with --node" : ""));
   plan.state = copy->state == ready ? "ready" : copy->state == unready ? "unready" : "starting";
   plan.reason = copy->reason;
+  if (plan.reason.starts_with(unready_as_disabled))
+    plan.remedy = fmt::format("run `p2p_admin service enable {} --node {}`", plan.service, plan.node);
+  if (plan.reason.starts_with(unready_without_variable)) plan.remedy = "set the variable for " + plan.node;
   return {};
+}
+
+void warn_of_data_elsewhere(const ServiceCopies& deployed, DataPlan& plan) {
+  std::vector<std::string> with_data;
+  for (const KnownCopy& copy : deployed.copies)
+    if (copy.has_data) with_data.push_back(copy.node);
+  if (with_data.empty() || std::ranges::count(with_data, plan.node) > 0) return;
+  plan.warnings.push_back(fmt::format("{}: its present data is on {}, not on {}; to save that, use --node {}",
+                                      plan.service, names_text(with_data, 10), plan.node, with_data.front()));
 }
 
 std::vector<std::string> data_steps(const DataPlan& plan, DataOperation operation) {
@@ -81,11 +95,14 @@ std::vector<std::string> data_steps(const DataPlan& plan, DataOperation operatio
     return {"archive the data of " + copy + " without stopping it; files that change may be inconsistent"};
   if (operation == DataOperation::backup && plan.state == "absent")
     return {fmt::format("archive the data that {} has left on {}", plan.service, plan.node)};
+  const bool is_disabled = plan.reason.starts_with(unready_as_disabled);
+  if (operation == DataOperation::backup && is_disabled)
+    return {"archive the data of " + copy + ", which is disabled and stays stopped"};
   if (operation == DataOperation::backup) return {stop, "archive its data", "start it again"};
   const std::string unpack = "unpack the archive on " + plan.node;
-  const std::string replace =
-      fmt::format("replace its data; the former data takes the place of DATA_DIR/{}/former",
-                  launcher::restore_folder_name);
+  const std::string replace = fmt::format("replace its data; the former data is set aside in DATA_DIR/{}",
+                                          launcher::restore_folder_name);
+  if (is_disabled) return {unpack, replace, "leave it stopped, because it is disabled"};
   if (!plan.needs_move) return {unpack, stop, replace, "start it"};
   return {unpack, replace,
           fmt::format("move {} to {}; its present copy stops, and that copy's data stays behind",
@@ -105,6 +122,8 @@ Result<DataPlan> plan_data_transfer(const Availability& now, const DataPlanReque
     if (auto described = describe_copy(*deployed, request.operation, plan); !described)
       return fail(described.error());
   plan.steps = data_steps(plan, request.operation);
+  if (deployed != nullptr && request.operation != DataOperation::restore)
+    warn_of_data_elsewhere(*deployed, plan);
   if (request.operation != DataOperation::live_backup && plan.state == "ready" &&
       std::ranges::none_of(deployed->copies,
                            [&](const KnownCopy& other) { return other.node != plan.node && other.serves(); }))

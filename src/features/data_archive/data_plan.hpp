@@ -18,6 +18,7 @@ struct DataPlan {
   std::string service{}, node{};
   bool needs_move = false;  ///< the copy is on another machine, and is to be moved after the restore
   std::string state{}, reason{};
+  std::string remedy{};  ///< if the copy cannot become ready by itself
   std::vector<std::string> steps{}, warnings{};
   static const DocumentType document;
 };

@@ -26,6 +26,14 @@ TEST(DataPlan, among_several_copies_only_a_backup_of_the_one_with_data_needs_no_
   EXPECT_FALSE(plan_for_db({filled, {.node = "db-3", .has_data = true}}, DataOperation::backup));
 }
 
+TEST(DataPlan, it_has_a_remedy_only_for_a_copy_that_cannot_become_ready_by_itself) {
+  const auto remedy = [](const std::string& reason) {
+    return plan_for_db({{"db-1", KnownCopy::State::unready, reason}}, DataOperation::backup).value().remedy;
+  };
+  EXPECT_EQ(remedy("it lacks a variable: PASSWORD"), "set the variable for db-1");
+  EXPECT_EQ(remedy("it is not installed"), "");
+}
+
 TEST(DataPlan, only_a_stateful_copy_moves_to_the_machine_of_a_restore) {
   const KnownCopy lost{"db-1", KnownCopy::State::off};
   EXPECT_EQ(plan_for_db({lost}, DataOperation::restore).error().code(), Errc::node_unreachable);

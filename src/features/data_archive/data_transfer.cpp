@@ -120,6 +120,8 @@ void DataTransfer::begin_stop() {
     return respond(fail(possible.error()));
   }
   has_stopped_copy_ = is_up_or_starting(node_, order_.folder);
+  const ServiceSlot* const slot = node_.services.find_folder(order_.folder);
+  was_running_ = slot != nullptr && slot->status == ServiceStatus::running;
   node_.services_folder.hold(order_.folder, is_restore() ? held_for_restore : held_for_backup);
   enter(Phase::stopping);
 }
@@ -134,9 +136,9 @@ void DataTransfer::check_stop() {
   const ServiceSlot* const slot = node_.services.find_folder(order_.folder);
   const std::string kill =
       slot == nullptr ? "" : node_.services.versions().any_kill_since(slot->service, phase_began_);
-  if (kill.empty()) return respond(Value::object());
+  if (kill.empty()) return respond(Value{{"was_running", was_running_}});
   event_.params.set("killed", true);
-  respond(Value{{"warning", order_.folder + ": " + kill}});
+  respond(Value{{"was_running", was_running_}, {"warning", order_.folder + ": " + kill}});
 }
 
 void DataTransfer::finish(const Value& report) {

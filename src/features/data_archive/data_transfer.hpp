@@ -2,7 +2,7 @@
 // connection to it. Each request gets a message or an error:
 //
 //   {"op": "receive"}                               a restore is about to write; it is recorded as unfinished
-//   {"op": "stop"}                                  the response comes when the copy has stopped, and may have a `warning`
+//   {"op": "stop"}                                  the response comes when the copy has stopped, with `was_running` and perhaps a `warning`
 //   {"op": "finish", "entries", "bytes", "error"}   the data folder is consistent; the response has the copy's `state`
 //
 // However the task ends, the copy is started again. A hold is only in memory, so it also ends with the node.
@@ -65,7 +65,8 @@ class DataTransfer {
   Phase phase_ = Phase::open;
   Instant phase_began_{};
   bool has_stopped_copy_ = false;  // it was running or starting
-  bool has_failed_ = false;        // the task
+  bool was_running_ = false;
+  bool has_failed_ = false;  // the task
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -1,5 +1,6 @@
 #include "data_archive/restore_folder.hpp"
 
+#include <algorithm>
 #include <cstdio>
 
 #include <fcntl.h>
@@ -16,6 +17,7 @@ namespace p2p {
 namespace {
 
 constexpr int own_folder_flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+constexpr std::string_view replaced_prefix = "replaced-";
 
 /// Moving a folder rewrites its entry "..", which needs the permission to write to it.
 int rename_read_only_folder(int from, const char* name, int to, const char* new_name) {
@@ -57,6 +59,11 @@ Result<UniqueFd> RestoreFolder::open_part(const char* name) const {
   UniqueFd folder(::openat(work_.get(), name, own_folder_flags));
   if (!folder && errno != ENOENT) return system_failure(path_of(name), "open");
   return folder;
+}
+
+bool RestoreFolder::has_part(const std::string& name) const {
+  struct stat facts{};
+  return ::fstatat(work_.get(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 Result<void> RestoreFolder::discard(const char* name) const {
@@ -116,12 +123,17 @@ Result<void> RestoreFolder::sync_incoming() const {
   return ::syncfs(work_.get()) == 0 ? Result<void>() : system_failure(path_of("incoming"), "sync");
 }
 
-Result<void> RestoreFolder::exchange() {
+Result<void> RestoreFolder::exchange(bool was_running) {
   const Result<UniqueFd> incoming = open_part("incoming");
   if (!incoming) return fail(incoming.error());
   if (!*incoming)
     return fail(Errc::conflict,
                 path_of("incoming") + ": the service has deleted it; disable the service, and try again");
+  const auto names = names_in_folder(incoming->get(), path_of("incoming"));
+  if (!names) return fail(names.error());
+  archive_names_ = *names;
+  may_delete_former_ = was_running && has_part("proven");
+  if (auto discarded = discard("proven"); !discarded) return discarded;
   if (::mkdirat(work_.get(), "outgoing", S_IRWXU) != 0) return system_failure(path_of("outgoing"), "create");
   const Result<UniqueFd> outgoing = open_part("outgoing");
   if (!outgoing) return fail(outgoing.error());
@@ -160,6 +172,13 @@ Result<RestoreFolder::Settled> RestoreFolder::keep_former(int outgoing) const {
     if (auto removed = remove_empty_part("outgoing"); !removed) return fail(removed.error());
     return Settled{.is_replaced = true};
   }
+  if (*earlier && !may_delete_former_) {
+    std::string name;
+    for (int number = 1; name.empty() || has_part(name); ++number)
+      name = std::string(replaced_prefix) + std::to_string(number);
+    if (auto renamed = rename_part("outgoing", name.c_str()); !renamed) return fail(renamed.error());
+    return Settled{.is_replaced = true, .former = path_of(name), .kept = path_of("former")};
+  }
   if (*earlier) {
     if (auto discarded = discard("outdated"); !discarded) return fail(discarded.error());
     if (auto renamed = rename_part("former", "outdated"); !renamed) return fail(renamed.error());
@@ -168,7 +187,30 @@ Result<RestoreFolder::Settled> RestoreFolder::keep_former(int outgoing) const {
   return Settled{.is_replaced = true, .former = path_of("former")};
 }
 
+bool RestoreFolder::is_unlike_archive(const std::string& path) const {
+  if (path.empty()) return false;
+  const UniqueFd folder(::open(path.c_str(), own_folder_flags));
+  const auto names = names_in_folder(folder.get(), path);
+  return !names || std::ranges::none_of(*names, [&](const std::string& name) {
+    return std::ranges::binary_search(archive_names_, name);
+  });
+}
+
+Result<void> RestoreFolder::note_proven() const {
+  if (!has_part("former")) return {};
+  const UniqueFd file(
+      ::openat(work_.get(), "proven", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  return file ? Result<void>() : system_failure(path_of("proven"), "create");
+}
+
 Result<void> RestoreFolder::tidy() const {
+  if (may_delete_former_ && has_part("outdated")) {
+    const auto names = names_in_folder(work_.get(), path_of(""));
+    if (!names) return fail(names.error());
+    for (const std::string& name : *names)
+      if (name.starts_with(replaced_prefix))
+        if (auto discarded = discard(name.c_str()); !discarded) return discarded;
+  }
   for (const char* const name : {"incoming", "outdated"})
     if (auto discarded = discard(name); !discarded) return discarded;
   (void)::unlinkat(data_.get(), launcher::restore_folder_name, AT_REMOVEDIR);  // unless it has former data

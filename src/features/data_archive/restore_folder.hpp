@@ -7,7 +7,13 @@
 //   incoming               the archive is being unpacked           deletes it
 //   incoming, outgoing     the old entries are moving out          moves them back
 //   placing, outgoing      the new entries are moving in           moves the rest
-//   outgoing               the exchange is complete                renames it to `former`, and deletes the earlier one
+//   outgoing               the exchange is complete                renames it to `former` or `replaced-N`
+//
+// Data that was set aside is deleted only in favour of data that has proved itself:
+//
+//  1. A restore sets the good data aside as `former`. The archive is wrong, so the file `proven` is not written.
+//  2. The user tries again. `former` stays, and the wrong data becomes `replaced-1`.
+//  3. The copy runs with that archive, and `proven` is written. The next restore may delete both folders.
 //
 // Threads:  any. The calls block.
 // Lifetime: it holds a lock, so a second one waits.
@@ -15,6 +21,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "base/files/unique_fd.hpp"
 #include "base/result.hpp"
@@ -31,15 +38,20 @@ class RestoreFolder {
   [[nodiscard]] Result<UniqueFd> begin();
   /// Writes the new data to the disk. It may take long, so call it before the service stops.
   [[nodiscard]] Result<void> sync_incoming() const;
-  /// The service must have stopped. Call `settle` afterwards, which tells which data counts.
-  [[nodiscard]] Result<void> exchange();
+  /// The service must have stopped. Call `settle` afterwards, which tells which data counts. `was_running`: with the present data.
+  [[nodiscard]] Result<void> exchange(bool was_running);
 
   struct Settled {
     bool is_replaced = false;
     std::string former{};  ///< the path of the data that was set aside, if there was any
+    std::string kept{};    ///< the path of `former`, if it still has what an earlier restore set aside
   };
   /// Completes or undoes whatever has begun. After an error, the service must not start.
   [[nodiscard]] Result<Settled> settle();
+  /// Whether that folder of `Settled` has no name at its top in common with the archive that `exchange` has put in place.
+  [[nodiscard]] bool is_unlike_archive(const std::string& path) const;
+  /// Records that the restored data is good, so that the next restore may delete what has been set aside.
+  [[nodiscard]] Result<void> note_proven() const;
   /// Deletes what `settle` has left over. The service may be running.
   [[nodiscard]] Result<void> tidy() const;
 
@@ -59,8 +71,13 @@ class RestoreFolder {
   [[nodiscard]] Result<void> move_entries(int from, int to) const;
   [[nodiscard]] Result<Settled> keep_former(int outgoing) const;
 
+  [[nodiscard]] bool has_part(const std::string& name) const;
+
   std::string data_path_;
   UniqueFd data_, work_;
+  // Both are unknown after a crash, so a recovery deletes no data.
+  bool may_delete_former_ = false;
+  std::vector<std::string> archive_names_;
 };
 
 }  // namespace p2p

@@ -37,13 +37,13 @@ std::string files_of_version(const std::string& version) {
 
 /// Returns whether it has run to its end.
 bool restore_version(const std::string& data, const std::string& version,
-                     std::function<bool()> may_rename = {}) {
+                     std::function<bool()> may_rename = {}, bool was_running = true, bool is_good = true) {
   RestoreFolder folder = RestoreFolder::open(data).value();
   folder.before_rename = std::move(may_rename);
   EXPECT_TRUE(folder.begin());
   put_version(data + "/.p2p-restore/incoming", version);
-  const bool is_exchanged = folder.exchange().has_value();
-  return folder.settle() && folder.tidy() && is_exchanged;
+  const bool is_exchanged = folder.exchange(was_running).has_value();
+  return folder.settle() && folder.tidy() && is_exchanged && (!is_good || folder.note_proven());
 }
 
 TEST(RestoreFolder, a_stop_or_failure_at_any_step_leaves_the_old_or_the_new_data) {
@@ -67,12 +67,32 @@ TEST(RestoreFolder, a_stop_or_failure_at_any_step_leaves_the_old_or_the_new_data
       const bool is_new = read_text(data.path("both")) == "3";
       outcomes.insert(std::string(is_new ? "new" : "old") + (is_complete ? "" : " after a failure"));
       EXPECT_EQ(restored_files(data.path()), files_of_version(is_new ? "3" : "2")) << step;
-      EXPECT_EQ(restored_files(data.path(".p2p-restore/former")), files_of_version(is_new ? "2" : "1"))
+      // A recovery deletes no former data.
+      const bool has_both = fs::exists(data.path(".p2p-restore/replaced-1"));
+      EXPECT_EQ(restored_files(data.path(has_both ? ".p2p-restore/replaced-1" : ".p2p-restore/former")),
+                files_of_version(is_new ? "2" : "1"))
           << step;
-      EXPECT_EQ(std::distance(fs::directory_iterator(data.path(".p2p-restore")), {}), 1) << step;
+      EXPECT_EQ(std::distance(fs::directory_iterator(data.path(".p2p-restore")), {}),
+                has_both || is_complete ? 2 : 1)
+          << step;
     }
   }
   EXPECT_EQ(outcomes, (std::set<std::string>{"new", "new after a failure", "old after a failure"}));
+}
+
+TEST(RestoreFolder, former_data_is_deleted_only_in_favour_of_data_that_has_started_and_still_runs) {
+  const TempFolder data;
+  const auto set_aside = [&](const std::string& name) {
+    return read_text(data.path(".p2p-restore/" + name + "/both"));
+  };
+  put_version(data.path(), "1");
+  ASSERT_TRUE(restore_version(data.path(), "2", {}, true, /*is_good=*/false));
+  ASSERT_TRUE(restore_version(data.path(), "3"));
+  ASSERT_TRUE(restore_version(data.path(), "4", {}, /*was_running=*/false));
+  EXPECT_EQ(set_aside("former") + set_aside("replaced-1") + set_aside("replaced-2"), "123");
+  ASSERT_TRUE(restore_version(data.path(), "5"));
+  EXPECT_EQ(set_aside("former"), "4");
+  EXPECT_FALSE(fs::exists(data.path(".p2p-restore/replaced-1")));
 }
 
 TEST(RestoreFolder, a_restore_into_an_empty_folder_leaves_nothing_but_the_data) {

@@ -62,6 +62,8 @@ constexpr std::array copy_move_fields{
         "from", "The machine that has it. Default: the only one, or the only one that is off")
         .matching(&is_node_id, "the id of a node")
         .omit_empty(),
+    field<&CopyMoveRequest::after_restore>(
+        "after_restore", "A backup is restored on that machine first. It changes only the warnings"),
     field<&CopyMoveRequest::is_dry_run>("dry_run",
                                         "Return the deployment that would result, and change nothing")};
 constinit const DocumentType CopyMoveRequest::document = document_type<CopyMoveRequest>(copy_move_fields);
@@ -107,7 +109,8 @@ void CopyChanges::move(const std::string& service, const CopyMoveRequest& reques
   auto proceed = [this, service, request, by, done = std::move(done)](const Settings& settings) mutable {
     const auto plan = [this, request, settings](const Deployment& current,
                                                 const FleetNodes& nodes) -> Result<CopyChange> {
-      Result<CopyChange> planned = plan_move(current, request.from, request.node, nodes);
+      Result<CopyChange> planned =
+          plan_move(current, request.from, request.node, nodes, request.after_restore);
       if (!planned || planned->next.moved_from == current.moved_from) return planned;
       if (!settings) {
         planned->warnings.push_back(current.service + ": it is not known whether " + request.node +

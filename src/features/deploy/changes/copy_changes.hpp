@@ -20,7 +20,7 @@ struct AcceptedLoss {
 
 struct CopyMoveRequest {
   std::string node{}, from{};
-  bool is_dry_run = false;
+  bool is_dry_run = false, after_restore = false;
   static const DocumentType document;
 };
 

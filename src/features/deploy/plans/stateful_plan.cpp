@@ -150,11 +150,17 @@ Result<void> check_destination(const Deployment& current, const std::string& fro
 }
 
 std::vector<std::string> move_warnings(const Deployment& next, const std::string& from, const std::string& to,
-                                       const FleetNodes& fleet) {
+                                       const FleetNodes& fleet, bool after_restore) {
   std::vector<std::string> warnings{fmt::format(
       "{}: no data is copied from {}; the copy on {} starts only when its data folder has files, or "
       "you accept the loss; any files that are already there count as its data",
       next.service, from, to)};
+  if (after_restore)
+    warnings = {
+        fmt::format("{}: whatever its copy on {} has written since the backup is lost; if that copy still "
+                    "runs, disable it "
+                    "and make a new backup first",
+                    next.service, from)};
   if (const FleetNode* const former = find_node(fleet, from); former == nullptr || !former->responds())
     warnings.push_back(
         fmt::format("{}: {} cannot be reached; if it is only cut off, its copy keeps running until it "
@@ -336,7 +342,7 @@ Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::stri
 }
 
 Result<CopyChange> plan_move(const Deployment& current, std::string from, const std::string& to,
-                             const FleetNodes& fleet) {
+                             const FleetNodes& fleet, bool after_restore) {
   const std::string& service = current.service;
   if (!current.is_stateful())
     return fail(
@@ -368,14 +374,14 @@ Result<CopyChange> plan_move(const Deployment& current, std::string from, const 
   forget_data(next, from);
   forget_data(next, to);
   next.data_nodes.insert(std::ranges::lower_bound(next.data_nodes, to), to);
-  std::vector<std::string> warnings = move_warnings(next, from, to, fleet);
+  std::vector<std::string> warnings = move_warnings(next, from, to, fleet, after_restore);
   const FleetNode* const former = find_node(fleet, from);
   const bool leaves_no_data = former != nullptr && former->responds() && !former->has_data(current);
-  if (has_earlier_files && leaves_no_data)
+  if (has_earlier_files && !after_restore && leaves_no_data)
     warnings.push_back(
         fmt::format("{}: its data folder on {} is empty, so it returns to the files that it has left on {}",
                     service, from, to));
-  else if (has_earlier_files)
+  else if (has_earlier_files && !after_restore)
     warnings.push_back(
         fmt::format("{}: {} has held a copy before, and starts with those outdated files unless a backup is "
                     "restored there first",

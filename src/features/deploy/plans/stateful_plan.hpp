@@ -40,8 +40,9 @@ struct CopyChange {
 [[nodiscard]] Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::string& node,
                                                     const FleetNodes& fleet);
 /// Places the copy of `from` on `to`, which then counts as having had data. `from` may be empty if it is obvious.
+/// `after_restore`: a backup is restored on `to` first, which changes only the warnings.
 [[nodiscard]] Result<CopyChange> plan_move(const Deployment& current, std::string from, const std::string& to,
-                                           const FleetNodes& fleet);
+                                           const FleetNodes& fleet, bool after_restore = false);
 
 /// The nodes that hold a stateful copy, and are off or forgotten.
 [[nodiscard]] std::vector<std::string> absent_holders(const Deployment& deployment, const FleetNodes& fleet);

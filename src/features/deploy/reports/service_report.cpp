@@ -6,6 +6,7 @@
 #include <p2p/convert.hpp>
 
 #include "archive/package.hpp"
+#include "model/unready_reasons.hpp"
 
 namespace p2p {
 namespace {
@@ -22,11 +23,11 @@ constexpr auto readiness_words =
                                    {"warming_up", "it is warming up"},
                                    {"blocked", "it is not running"},
                                    {"lacks_lease", "it has no lease"},
-                                   {"lacks_variable", "it lacks a variable"},
+                                   {"lacks_variable", unready_without_variable},
                                    {"lacks_store", "it is cut off from its store"},
                                    {"unhealthy", "it is unhealthy"},
                                    {"failed", "it has failed"},
-                                   {"disabled", "it is disabled"},
+                                   {"disabled", unready_as_disabled},
                                    {"on_hold", "it is on hold"}});
 
 /// A later release may know further causes.

@@ -1,5 +1,8 @@
 #include "cli/commands/services/service_data.hpp"
 
+#include <algorithm>
+#include <array>
+
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
@@ -21,6 +24,8 @@ namespace {
 constexpr int moved_copy_poll_ms = 300;
 /// A moved copy is not ready until its node has installed it, and has noticed the data.
 constexpr std::chrono::seconds longest_unready_after_move{60};
+/// A cause that needs an administrator may also show for a moment, while the node gets the service's variables.
+constexpr std::chrono::seconds longest_stuck_after_move{3};
 constexpr std::chrono::hours longest_start_after_move{2};
 
 Result<Value> get_data_plan(P2PClient& client, const std::string& service, std::string_view operation,
@@ -36,7 +41,7 @@ Result<Value> get_data_plan(P2PClient& client, const std::string& service, std::
 }
 
 Result<Value> request_move(P2PClient& client, const Invocation& args, const Value& plan, bool is_dry_run) {
-  Value request{{"node", plan["node_id"]}, {"dry_run", is_dry_run}};
+  Value request{{"node", plan["node_id"]}, {"dry_run", is_dry_run}, {"after_restore", true}};
   if (args.has("from")) request.set("from", args.text("from"));
   return client.post("/deployments/" + percent_encoded(string_or_empty(plan["service"])) + "/move", request);
 }
@@ -130,6 +135,11 @@ std::string copy_state_text(const Value& done) {
   return done["state"] == Value("running") ? "it is running" : "it is not running, as before";
 }
 
+bool has_compressed_name(std::string_view path) {
+  constexpr std::array<std::string_view, 6> endings{".gz", ".tgz", ".bz2", ".xz", ".zst", ".zip"};
+  return std::ranges::any_of(endings, [&](std::string_view ending) { return path.ends_with(ending); });
+}
+
 Result<int> run_service_backup(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string path = args.text("FILE");
   const bool is_live = args.has("live");
@@ -137,6 +147,10 @@ Result<int> run_service_backup(const Invocation& args, CliContext& cli, NodeSess
     return fail(Errc::invalid_params, "FILE: standard output is a terminal; redirect it, or name a file");
   const Result<Value> plan = plan_transfer(session.client(), args, is_live ? "live-backup" : "backup");
   if (!plan) return fail(plan.error());
+  if (has_compressed_name(path))
+    cli.terminal.err("warning: " + escape_control(path) +
+                     ": the archive is a plain tar file, despite this name; to compress it, "
+                     "use - as FILE and a pipe\n");
   print_data_plan(args, cli, *plan);
   if (args.has("dry-run")) return 0;
   if (auto agreed = confirm(args, cli, session, "service backup " + args.text("SERVICE")); !agreed)
@@ -146,7 +160,9 @@ Result<int> run_service_backup(const Invocation& args, CliContext& cli, NodeSess
   const Result<Value> done = use_archive_channel(
       cli, session.client(), *plan,
       {"backup", Value{{"live", is_live}}, [&](ArchiveStream& stream) { return stream.download(*target); },
-       "no backup was made, and the node starts the copy again by itself",
+       "no backup was made, and the node starts the copy again by itself; note that it ends a backup whose "
+       "client reads "
+       "nothing for one minute, or for ten with --live",
        "the archive is complete, but check with `p2p_admin status` that the copy is running"});
   if (!done) return fail(done.error());
   const std::string line = escape_control(fmt::format(
@@ -164,15 +180,24 @@ Result<int> run_service_backup(const Invocation& args, CliContext& cli, NodeSess
 Result<void> await_moved_copy(CliContext& cli, P2PClient& client, const std::string& service,
                               const std::string& node) {
   const Instant began = cli.clock.now();
-  for (Instant hopeful_at = began;;) {
+  std::string shown;
+  for (Instant hopeful_at = began, unstuck_at = began;;) {
     const Result<Value> plan = get_data_plan(client, service, "backup", node);
     if (!plan) return fail(plan.error());
     const Value& state = (*plan)["state"];
     if (state == Value("ready")) return {};
     const Instant now = cli.clock.now();
     if (state == Value("starting")) hopeful_at = now;
+    const std::string reason = string_or_empty((*plan)["reason"]),
+                      remedy = string_or_empty((*plan)["remedy"]);
+    if (remedy.empty()) unstuck_at = now;
+    if (now - unstuck_at > longest_stuck_after_move)
+      return fail(Errc::unavailable, fmt::format("it is not ready: {}; {}", reason, remedy));
     if (now - hopeful_at > longest_unready_after_move || now - began > longest_start_after_move)
-      return fail(Errc::unavailable, "it is not ready: " + string_or_empty((*plan)["reason"]));
+      return fail(Errc::unavailable, "it is not ready: " + reason);
+    if (std::exchange(shown, reason) != reason && !reason.empty() && !is_machine_readable(cli.output))
+      cli.terminal.note(escape_control(fmt::format("waiting for {} on {}: {}", service, node, reason)) +
+                        '\n');
     const Result<void> paused = run_interruptibly(client, [](int interrupt) {
       pollfd watched{interrupt, POLLIN, 0};
       (void)::poll(&watched, 1, moved_copy_poll_ms);
@@ -229,7 +254,7 @@ Result<int> run_service_restore(const Invocation& args, CliContext& cli, NodeSes
                                cell_text((*done)["node_id"]), archive_totals_text(*done),
                                copy_state_text(*done)));
   if (const Value& former = (*done)["former"]; former.is_string())
-    cli.terminal.out("its former data is in " + cell_text(former) + " until the next restore\n");
+    cli.terminal.out("its former data is in " + cell_text(former) + '\n');
   return 0;
 }
 
@@ -282,7 +307,7 @@ Command service_restore_command() {
       .examples = {"p2p_admin service restore db db.tar", "p2p_admin service restore db db.tar --node db-2"},
       .description =
           "Nothing is replaced until the whole archive has been unpacked. The copy is then stopped for a "
-          "moment, and its former data is kept until the next restore. Requires the admin role."};
+          "moment, and its former data is kept at least until the next restore. Requires the admin role."};
 }
 
 }  // namespace p2p

@@ -1,0 +1,88 @@
+"""What a user's mistakes with `service backup` and `service restore` cost, and what the commands say about them."""
+
+import io
+import os
+import re
+import signal
+import unittest
+import warnings
+from unittest import mock
+
+import p2p_client as p2p
+from backup_kit import BackupCase, archive
+from testbed.network.machines import done, network_of
+from testbed.wire import until
+
+
+class BackupMistakes(BackupCase):
+    def set_aside(self):
+        return sorted(each.name for each in (self.data / ".p2p-restore").iterdir() if each.is_dir())
+
+    def go_back(self, said):
+        """Follows the first advice in the output."""
+        folder = re.search(r"`tar c -C (\S+) \. \| p2p_admin service restore db -`", said)[1]
+        done("tar", "cf", self.file, "-C", folder, ".")
+        self.works("restore", "db", "db.tar")
+        self.assertEqual(self.log()[-1], "start old")
+
+    def test_a_second_restore_of_a_corrupt_archive_keeps_the_original_data(self):
+        corrupt = archive(("rows", b"junk\n"), ("broken", b""))
+        self.assertIn("to go back", self.restore(corrupt, code=3))
+        self.go_back(self.restore(corrupt, code=3))
+        self.assertEqual(self.set_aside(), ["former", "replaced-1", "replaced-2"])
+        self.assertNotIn("earlier restore", self.restore(archive(("rows", b"new\n"))))
+        self.assertEqual(self.set_aside(), ["former"])
+
+    def test_an_archive_with_a_wrapping_folder_is_named_and_deletes_nothing(self):
+        for _ in range(3):
+            said = self.restore(archive(("wrap/rows", b"new\n")))
+            self.assertIn("no top-level name in common", said)
+        self.go_back(said)
+
+    def test_a_backup_warns_of_a_misleading_name_and_an_altered_time_but_not_of_former_data(self):
+        self.restore(archive(("rows", b"new\n")))
+        self.assertNotIn("warning", self.works("backup", "db", "db.tar", "--live"))
+        os.utime(self.data / "rows", (0, -315_000_000))
+        self.assertRegex(self.works("backup", "db", "db.tgz", "--live"), "(?s)plain tar file.*rows: its time is not between 1970")
+        done("tar", "cf", self.file, "-C", self.data, "rows")
+        self.works("restore", "db", "db.tar")
+        self.assertEqual((self.data / "rows").stat().st_mtime, -315_000_000)
+
+    def test_a_backup_of_an_empty_folder_does_not_stop_the_copy(self):
+        self.restore(archive(("rows", b"new\n")))
+        before = self.log()
+        (self.data / "rows").unlink()
+        self.assertIn("is empty; `p2p_admin deploy ls db`", self.works("backup", "db", "db.tar", code=5))
+        self.assertEqual(self.log(), before)
+
+    def test_a_backup_can_be_repeated_just_after_ctrl_c(self):
+        with self.stalled_backup() as client:
+            client.send_signal(signal.SIGINT)
+            client.wait(30)
+            self.works("backup", "db", "db.tar")
+
+    def test_a_dash_is_a_standard_stream_in_python_too(self):
+        with network_of(self.ctl), p2p.Cluster(environ={"HOME": str(self.ctl.home)}) as client, warnings.catch_warnings():
+            warnings.simplefilter("error", p2p.ClusterWarning)
+            with mock.patch("sys.stdout", stream := io.TextIOWrapper(io.BytesIO())):
+                client.backup_service("db", "-", live=True)
+            stream.buffer.seek(0)
+            with mock.patch("sys.stdin", stream):
+                self.assertEqual(client.restore_service("db", "-").entries, 1)
+        self.assertFalse(os.path.exists("-"))
+
+    def test_moving_there_and_back_has_the_plans_of_a_restore_and_shows_its_wait(self):
+        self.works("disable", "db", "--node", "db1", "--yes")
+        until(lambda: "stays stopped" in self.works("backup", "db", "db.tar", "--dry-run"), self.ctl.text, 30)
+        self.assertNotIn("start it again", self.works("backup", "db", "db.tar"))
+        self.works("restore", "db", "db.tar", "--node", "db2")
+        until(lambda: not (self.db1.home / "services/db").exists(), self.db1.text, 60)
+        until(lambda: self.ctl.ran("service", "restore", "db", "db.tar", "--node", "db1", "--dry-run").returncode == 0,
+              self.ctl.text, 30)
+        said = self.works("restore", "db", "db.tar", "--node", "db1")
+        self.assertRegex(said, "(?s)on db2 has written since the backup is lost.*waiting for db on db1")
+        self.assertNotRegex(said, "no data is copied|outdated files")
+
+
+if __name__ == "__main__":
+    unittest.main()
