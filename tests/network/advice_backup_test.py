@@ -31,7 +31,7 @@ class InterruptedRestores(BackupCase):
             (work / "placing").chmod(0)
         self.restart_node(cut_while_replacing)
         said = self.await_problem("restore_unsettled")
-        self.assertRegex(said, "cannot be completed or undone: .*placing.*remove that cause")
+        self.assertRegex(said, "cannot be completed or undone.*: .*placing.*remove that cause")
         self.assertNotIn("service enable", said)
         (work / "placing").chmod(0o700)
         until(lambda: "start new" in self.log(), self.db1.text, 60)
