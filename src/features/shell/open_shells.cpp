@@ -21,7 +21,7 @@ constexpr std::chrono::seconds time_to_enter_service{23};
 
 /// Reports a slow start while the client still listens. The task then finds its channel closed, and starts no shell.
 SocketDone with_deadline(NodeContext& node, const std::string& service, SocketDone done) {
-  const auto answer = [waiting = std::make_shared<SocketDone>(std::move(done))](Result<UniqueFd> socket) {
+  auto answer = [waiting = std::make_shared<SocketDone>(std::move(done))](Result<UniqueFd> socket) {
     if (*waiting) std::exchange(*waiting, nullptr)(std::move(socket));
   };
   node.loop.post_at(node.clock.now() + time_to_enter_service, [answer, service] {
