@@ -76,7 +76,8 @@ class Packages(unittest.TestCase):
 
     def test_a_name_must_be_valid_and_agree_with_the_code(self):
         self.assert_both_refuse(self.folder(), "invalid service name", name="api.example.com")
-        for main_file, line in [("main.py", '\tSERVICE_NAME: str = "shop"  # a = b'), ("main.ts", "  static SERVICE_NAME='shop';"),
+        for main_file, line in [("main.py", '\tSERVICE_NAME: str = "shop"  # a = b'),
+                                ("main.ts", "  static SERVICE_NAME='shop';"),
                                 ("main.cpp", '  static constexpr auto SERVICE_NAME = "shop";')]:
             folder = self.folder()
             (folder / main_file).write_text(f"\n{line}\n")

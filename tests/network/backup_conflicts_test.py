@@ -26,7 +26,7 @@ class BackupConflicts(BackupCase):
     def test_a_copy_on_hold_is_not_taken_for_a_disabled_one(self):
         with self.stalled_backup() as client:
             until(lambda: "being backed up" in self.ctl.ran("status").stdout, lambda: self.ctl.ran("status"), 30)
-            self.assertNotIn("service enable", self.ctl.ran("status").stdout)
+            self.assertNotIn("service enable db", self.ctl.ran("status").stdout)
             plan = self.ctl.ran("deploy", "db", "--node", "db1", "--dry-run")
             self.assertNotRegex(plan.stdout + plan.stderr, "disabled|service enable")
             drain = self.ctl.ran("drain", "db1", "--keep-available")

@@ -195,6 +195,7 @@ class ReleaseCommands(NetworkCase):
         self.addCleanup((self.notes / "go-1").touch)
         self.deploy("--detach")
         until(lambda: "and was killed" in self.ctl.ran("deploy", "ls").stdout, web1.text, 120)
+        self.said("deploy", "watch", "shop", status=7)
         until(lambda: not os.path.exists("/proc/" + (self.notes / "pids-1").read_text().split()[0]), web1.text)
         log, = web1.state.glob("**/releases/shop.log")
 

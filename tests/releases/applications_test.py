@@ -1,4 +1,4 @@
-"""What applications with data need is refused, before anything changes, in a cluster with release 1.4.0. Run it like mixed_test.py."""
+"""A cluster with release 1.4.0 refuses what applications need, before anything changes. Run it like mixed_test.py."""
 
 import tarfile
 import unittest

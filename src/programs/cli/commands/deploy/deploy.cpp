@@ -237,7 +237,7 @@ std::string link_name(const std::string& text) {
 /// That of --name, or else of the folder.
 Result<std::string> name_to_deploy(const Invocation& args, CliContext& cli,
                                    const std::filesystem::path& folder) {
-  const std::string service = args.has("name") ? args.text("name") : folder.filename().string();
+  std::string service = args.has("name") ? args.text("name") : folder.filename().string();
   if (!is_service_name(service))
     return fail(Errc::invalid_params,
                 cell_text(Value(service)) +
