@@ -61,13 +61,14 @@ std::vector<pid_t> all_pids() {
 /// The number of a leader that has ended is given to a new process only once its group and its session are empty.
 bool is_reused(pid_t ended_leader) { return job_of(ended_leader, ended_leader).has_value(); }
 
-/// Most commands leave nothing, which the kernel can tell without a search.
+/// Most commands leave nothing, which the kernel can tell without a search. A job may leave the group while it is read.
 std::vector<Job> jobs_of(pid_t group) {
   std::vector<Job> jobs;
   if ((::kill(-group, 0) != 0 && errno == ESRCH) || is_reused(group)) return jobs;
   for (const pid_t pid : all_pids())
     if (::getpgid(pid) == group)
-      if (std::optional<Job> job = job_of(pid, group)) jobs.push_back(*std::move(job));
+      if (std::optional<Job> job = job_of(pid, group); job && job->group == group)
+        jobs.push_back(*std::move(job));
   return jobs;
 }
 
