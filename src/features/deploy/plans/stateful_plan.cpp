@@ -321,7 +321,7 @@ Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::stri
         fmt::format("{}: its data folder on {} has files, so there is no loss to accept", service, node));
   if (!current.had_data_on(node) && !lists_id(current.moved_from, node) && !gives_up_place)
     return fail(Error(Errc::not_found, fmt::format("{}: no data is known on {}", service, node))
-                    .with("hint", "p2p_admin status names the machines whose data is missing"));
+                    .with("hint", "to see which machines have data, run: p2p_admin deploy ls " + service));
   CopyChange change{current};
   forget_data(change.next, node);
   if (std::erase(change.next.moved_from, node) > 0)
