@@ -10,7 +10,7 @@ from testbed.wire import until
 
 SYSTEMCTL = "#!/bin/sh\nprintf '%s\\n' LoadState=loaded Type=notify Result=success ActiveState=active SubState=running\n"
 PREVIEWS = {"/admin/broadcast", "/admin/rules", "/deployments", "/deployments/{service}/rollback", "/jobs", "/jobs/{id}/retry",
-            "/runbooks", "/vars"}
+            "/runbooks", "/vars", "/deployments/{service}/accept-loss", "/deployments/{service}/move"}
 READS = {"/admin/removal-plan", "/auth/can", "/cluster/config"}
 
 
