@@ -48,6 +48,9 @@ class ServiceCommands(ApplyCase):
         self.assertEqual(said, "web1 | production tea\n")
         self.assertEqual(self.marked("once"), ["web1"])
         self.assertEqual(self.hub.json("jobs")["jobs"][0]["in"], "shop")
+        heading, latest = self.hub.run("jobs", "-o", "csv").splitlines()[:2]
+        self.assertEqual(heading, "JOB,STATUS,NODES,OK,FAILED,UNKNOWN,BY,AS,STARTED,ENDED,COMMAND,NOTE")
+        self.assertRegex(latest, ",in the service shop$")
         self.assertIn("run in shop -- touch", self.hub.run("audit"))
         self.assertIn(", in shop: true", self.hub.run("run", "--in", "shop", "--dry-run", "--", "true"))
         self.assertEqual(self.hub.run("run", "--in", "shop", "--dir", "/", "--", "pwd"), "web1 | /\n")

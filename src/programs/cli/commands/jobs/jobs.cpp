@@ -48,7 +48,6 @@ constexpr Column job_columns[] = {
     {.title = "UNKNOWN", .member = "unknown_count", .cell = Cell::count, .drop_order = 2},
     {.title = "BY", .member = "by", .drop_order = 1},
     {.title = "AS", .member = "as", .drop_order = 3},
-    {.title = "IN", .member = "in", .drop_order = 3, .hides_if_empty = true},
     {.title = "STARTED", .member = "started_at", .cell = Cell::ago},
     {.title = "ENDED", .member = "ended_at", .cell = Cell::ago, .wide = true},
     {.title = "COMMAND", .member = "command", .min_width = 16},
@@ -66,12 +65,15 @@ std::string waiting_note(const Value& job) {
                      cell_text(job["wait_offline_until"]));
 }
 
+/// The service is no column, because scripts rely on the positions of the columns in CSV.
 std::string job_list_note(const Value& job) {
-  std::string waiting = waiting_note(job);
-  const auto warned = job["warning_count"].get<std::size_t>(0);
-  if (warned == 0) return waiting;
-  return fmt::format("{}{}warnings on {}; see `p2p_admin jobs show`", waiting, waiting.empty() ? "" : "; ",
-                     quantity(warned, "machine"));
+  std::string note;
+  const auto add = [&](const std::string& part) { note += (note.empty() ? "" : "; ") + part; };
+  if (job["in"].is_string()) add("in the service " + cell_text(job["in"]));
+  if (const std::string waiting = waiting_note(job); !waiting.empty()) add(waiting);
+  if (const auto warned = job["warning_count"].get<std::size_t>(0); warned > 0)
+    add(fmt::format("warnings on {}; see `p2p_admin jobs show`", quantity(warned, "machine")));
+  return note;
 }
 
 constexpr ListLayout job_list{.member = "jobs",
