@@ -42,7 +42,7 @@ class LeftoverProcesses {
 
   /// Hold the result for as long as the service's process runs.
   [[nodiscard]] Mark mark(const std::string& service);
-  /// The process with this mark begins to work. Until then, it is nobody's predecessor.
+  /// Call this when the marked process starts its service. Until then, `find_predecessors` ignores it.
   void note_work(const Mark& mark) { waiting_.erase(*mark); }
   /// `done` gets the live processes of the service's other starts, as in "redis-server (pid 812)"; empty if there are none.
   void find_predecessors(const Mark& mark, std::function<void(const std::string& names)> done);
