@@ -223,6 +223,7 @@ class Calls(ClusterCase):
         workers = [self.other, self.worker(self.first)]
         self.wait_offers([self.first, *workers])
         finished = threading.Event()
+        self.addCleanup(finished.set)
 
         def call():
             answers = []

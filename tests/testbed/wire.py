@@ -66,15 +66,16 @@ held_ports = collections.deque(maxlen=64)
 
 
 def hold_port(host, port):
-    """Keeps the port of a node that has ended for its next start: the kernel would lend it to any connection of another test.
-    Connections are still refused, and a server that sets SO_REUSEADDR can listen there."""
-    held = socket.socket()
+    """Keeps a node's port for its next start: the kernel would lend it to any connection as soon as the node stops listening.
+    Connections are still refused, and a server that sets SO_REUSEADDR can listen there. With 0, it returns a free port."""
+    held = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET)
     held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     with contextlib.suppress(OSError):
-        held.bind((host, port))
+        held.bind((host, port or free_ports(1)[0]))
     if len(held_ports) == held_ports.maxlen:
         held_ports.popleft().close()
     held_ports.append(held)
+    return held.getsockname()[1]
 
 
 class Answer:

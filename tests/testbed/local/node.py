@@ -180,10 +180,13 @@ class Node:
         if self.process:
             self.earlier_faults = self.faults()
         self.log_path = self.folders.path / f"log-{time.monotonic_ns()}"
+        words = [str(word) for word in self.args]
+        if "--port" in words and words[at := words.index("--port") + 1] == "0":
+            words[at] = str(hold_port(self.host, 0))
         reading, writing = os.pipe()
         with open(self.log_path, "wb") as log:
             self.process = subprocess.Popen(
-                [str(PROGRAM), *map(str, self.args), "--ready-fd", str(writing)],
+                [str(PROGRAM), *words, "--ready-fd", str(writing)],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
