@@ -4,6 +4,7 @@ import json
 import unittest
 from typing import Any
 
+from testbed.files import find
 from testbed.local.node import Node, main, run_program
 from testbed.wire import until
 
@@ -61,7 +62,7 @@ class ConfigSet(unittest.TestCase):
         for words in ("cache.redis_url=redis://:hunter2@localhost", "cache.redis_url=redis://localhost?password=hunter2",
                       "join.proxy=http://me:hunter2@localhost:1"):
             text += self.cli(f"config set {words} --node web", 2)
-        text += "".join(file.read_text(errors="replace") for file in self.folders.state.rglob("*") if file.is_file())
+        text += "".join(file.read_text(errors="replace") for file in find(self.folders.state, "*") if file.is_file())
         self.assertNotIn("hunter2", text + self.ctl.log())
 
     def test_a_live_value_that_cuts_the_node_off_is_undone(self) -> None:

@@ -1,6 +1,7 @@
 """Timers and state of services across reloads: in Python, in C++ inside the node, and in isolated C++."""
 
 from probe import small
+from testbed.files import find
 from testbed.local import node as harness
 from testbed.local.hosts import python_service
 from testbed.local.node import NodeCase
@@ -78,7 +79,7 @@ class Timers(NodeCase):
         self.assertNotIn("have not finished", self.node.log())
 
     def check_numbers(self, name):
-        file = until(lambda: next(self.node.folders.state.rglob(f"data/{name}/numbers"), None), self.node.log)
+        file = until(lambda: next(find(self.node.folders.state, f"data/{name}/numbers"), None), self.node.log)
 
         def wait_for_more():
             size = file.stat().st_size

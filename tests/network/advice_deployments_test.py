@@ -7,6 +7,7 @@ import signal
 import unittest
 
 from advice_kit import GIVES_UP, AdviceCase
+from testbed.files import find
 from testbed.local.programs import program_files
 from testbed.wire import until
 
@@ -61,10 +62,10 @@ class Deployments(AdviceCase):
 
     def test_deployed_version_missing_ends_when_the_package_is_sent_again(self):
         self.deploy("unsent", 1, "--node", "web1,web2")
-        packages = {path for machine in (self.ctl, self.web2) for path in machine.state.rglob("packages/*.tar")}
+        packages = {path for machine in (self.ctl, self.web2) for path in find(machine.state, "packages/*.tar")}
         with self.switched_off(self.web1):
             folder = self.deploy("unsent", 2, "--node", "web1,web2")
-            for path in {path for machine in (self.ctl, self.web2) for path in machine.state.rglob("packages/*.tar")} - packages:
+            for path in {path for machine in (self.ctl, self.web2) for path in find(machine.state, "packages/*.tar")} - packages:
                 path.unlink()
         advice = self.see("deployed_version_missing", "unsent")
         self.assert_answers("unsent", 1, self.web1)

@@ -11,6 +11,7 @@ import shlex
 import subprocess
 import unittest
 
+from testbed.files import find
 from testbed.network.machines import NetworkCase, cluster, done
 from testbed.wire import until
 
@@ -131,7 +132,7 @@ class AuditChanges(NetworkCase):
         self.assertEqual([changes_of(row)[f"join token {token['id']}", "uses_left"] for row in self.records("join_token.*")[-2:]],
                          [(None, 7), (7, None)])
 
-        written = "".join(log.read_text() for each in (self.ctl, self.web, self.db) for log in each.state.rglob("audit.jsonl"))
+        written = "".join(log.read_text() for each in (self.ctl, self.web, self.db) for log in find(each.state, "audit.jsonl"))
         self.assertIn("COLOUR", written)
         self.assertNotIn("hush-", written)
         self.assertNotIn(token["token"].split(".")[2], written)

@@ -10,6 +10,7 @@ import unittest
 
 from node_requests import as_node, request
 from other_day import OTHER_DAY
+from testbed.files import find
 from testbed.network.dial_out import HubCase, hub_cluster
 from testbed.network.machines import done
 from testbed.wire import until
@@ -33,7 +34,7 @@ class Strangers(HubCase):
         """The worst case: the node's own user connects over loopback to a hub in the same process."""
         net = self.enterContext(hub_cluster(hubs=()))
         ask = '{"node_id": "me"}'
-        socket = next(net.ctl.state.rglob("api.sock"))
+        socket = next(find(net.ctl.state, "api.sock"))
         self.assertEqual(net.ctl.tool("curl", "-sf", "-o", "/dev/null", "--unix-socket", socket, "--json", ask,
                                       "http://x/auth/token")[0], 0)
         self.assertEqual(request(net.ctl, "127.0.0.1:8443", "/auth/token", "-d", ask)[0], 403)

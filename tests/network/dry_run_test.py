@@ -5,6 +5,7 @@ import re
 import unittest
 from unittest.mock import ANY, patch
 
+from testbed.files import find
 from testbed.network.machines import NetworkCase, cluster
 from testbed.network.quorum import QuorumCase, claim_of
 from testbed.network.recorded_changes import changes_recorded
@@ -33,7 +34,7 @@ def state_of(machines):
 
 def witnessed(witness, node):
     """The number of the oldest audit record of `node` that `witness` remembers, or 0."""
-    files = witness.state.rglob(f"witnessed/{node}.json")
+    files = find(witness.state, f"witnessed/{node}.json")
     return min((head["seq"] for file in files for head in json.loads(file.read_text())), default=0)
 
 
@@ -180,7 +181,7 @@ class ThroughAWorker(Previews, NetworkCase):
         self.assertEqual(self.preview("deploy", "rollback", "notes")["deployment notes", "package"], (new, old))
 
     def test_a_gap_in_the_audit_log(self):
-        [log] = self.web.state.rglob("audit.jsonl")
+        [log] = find(self.web.state, "audit.jsonl")
         for _ in range(3):
             self.web.run("token", "issue")
         lines = log.read_bytes().splitlines(keepends=True)

@@ -8,6 +8,7 @@ import shutil
 import unittest
 
 import p2p_client as p2p
+from testbed.files import find
 from testbed.network.machines import SETPRIV, Machines, NetworkCase, done, network_of
 from testbed.user_namespace import needs_real_root
 from testbed.wire import until
@@ -81,7 +82,7 @@ class Exec(NetworkCase):
         self.assertEqual(channel.receive(30).message, {"op": "pong"})
 
     def test_a_command_is_recorded_before_it_starts_and_a_play_is_one_line(self):
-        log = next(self.web.state.rglob("audit.jsonl"))
+        log = next(find(self.web.state, "audit.jsonl"))
         for step, line in (("First", f"tail -n 5 {log}"), ("Second", "false hunter2")):
             with self.open(title="play", group="g1") as channel:
                 run(channel, "true", step=step, name=step)

@@ -6,6 +6,7 @@ import json
 import time
 import unittest
 
+from testbed.files import find
 from testbed.local.programs import program_files
 from testbed.network.failover_kit import FailoverCase
 from testbed.network.quorum import IS_LONG
@@ -107,7 +108,7 @@ class Failover(FailoverCase):
 
     def power_cut_of_a_program(self):
         def has_started(machine):
-            return any("started" in file.read_text() for file in machine.state.glob("**/till/events"))
+            return any("started" in file.read_text() for file in find(machine.state, "till/events"))
         self.net.unplug("web2", out=False)
         self.wait_for_all()
         (folder := self.net.folder / "till").mkdir()

@@ -3,6 +3,7 @@
 import unittest
 
 from small_disks import filled
+from testbed.files import find
 from testbed.network.machines import Machines, NetworkCase, done
 from testbed.wire import until
 
@@ -27,7 +28,7 @@ class FullDisk(NetworkCase):
         self.assertIn(DISK_FULL, ran.stderr, words)
         self.assertIn(outcome, ran.stderr, words)
         for one in (self.hub, self.web):
-            self.assertEqual([*one.state.rglob("*.new"), *one.state.rglob("unfinished.json")], [])
+            self.assertEqual([*find(one.state, "*.new"), *find(one.state, "unfinished.json")], [])
 
     def test_the_coordinator_changes_nothing(self):
         self.hub.run("user", "add", "eve")

@@ -4,6 +4,7 @@ import json
 import shutil
 import unittest
 
+from testbed.files import find
 from testbed.local.node import NodeCase, run_program, write
 from testbed.local.programs import program_files
 from testbed.network.machines import Machines, NetworkCase, cluster, done
@@ -35,7 +36,7 @@ class ProgramFailures(NetworkCase):
         options = ("--for", "fixed", "--node", "ctl", "--healthy-for", "0s")
         ctl.run("var", "set", "REFUSED_ON=first", *options)
         self.deploy("fixed", program_files() | {"service.toml": FIXED}, "--node", "ctl")
-        events, = ctl.state.glob("**/fixed/events")
+        events, = find(ctl.state, "fixed/events")
 
         (ballast := ctl.home / "ballast").write_bytes(bytes(shutil.disk_usage(ctl.home).free - 2**20))
         self.assertIn("No space left", ctl.run("var", "set", "REFUSED_ON=second", *options, code=7))
@@ -65,7 +66,7 @@ class ProgramFailures(NetworkCase):
         self.refuse_on("none", 0)
         self.deploy("fixed", program_files() | {"service.toml": FIXED}, "--role", "worker", "--batch", "3")
         self.refuse_on(bad := self.net["web3"].address, 7)
-        lines = [(*line.split(), name) for name in WORKERS for file in self.net[name].state.glob("**/fixed/events")
+        lines = [(*line.split(), name) for name in WORKERS for file in find(self.net[name].state, "fixed/events")
                  for line in file.read_text().splitlines()]
         events = [(event, value, name) for event, value, _, _, name in sorted(lines, key=lambda line: float(line[3]))]
         self.assertEqual(events[-7:], [("started", "none", "web3")] + [

@@ -8,6 +8,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from testbed import ROOT
+from testbed.files import find
 from testbed.local.programs import WEB, program_files
 from testbed.local.requester import Requester, request
 from testbed.network.machines import NetworkCase, cluster, network_of
@@ -45,7 +46,7 @@ class ProgramRollouts(NetworkCase):
 
     def events(self, name):
         """What its processes have done, in order: (event, version, machine)."""
-        lines = [(*line.split(), worker) for worker in WORKERS for file in self.net[worker].state.glob(f"**/{name}/events")
+        lines = [(*line.split(), worker) for worker in WORKERS for file in find(self.net[worker].state, f"{name}/events")
                  for line in file.read_text().splitlines()]
         return [(event, version, worker) for event, version, _, _, worker in sorted(lines, key=lambda line: float(line[3]))]
 

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from testbed import ROOT
 from testbed.conda import conda_program
+from testbed.files import find
 from testbed.local.programs import program_files, serving, traefik
 from testbed.local.requester import Requester, request
 from testbed.network.machines import PROGRAM, NetworkCase, cluster, network_of
@@ -137,7 +138,7 @@ class Proxies(NetworkCase):
 
     def an_nginx_that_refuses_its_reload_fails_the_deployment(self):
         """The running nginx holds the port on all addresses, so it cannot bind one of them."""
-        config, = self.ctl.state.glob("**/edge/nginx.conf")
+        config, = find(self.ctl.state, "edge/nginx.conf")
         config.write_text(config.read_text().replace("listen 8080", f"listen {LOOP}:8080"))
         self.assertRegex(self.update(status=7), "error: proxies on ctl .*edge: .*nginx has started no new workers")
         self.assertEqual(request(NGINX)["status"], 502)
@@ -167,7 +168,7 @@ class RefusedReload(NetworkCase):
         self.deploy_shop(1, 0)
         self.deploy("edge", EDGE, 0, "--node", "ctl", "--healthy-for", "0s")
         until(lambda: request(NGINX)["status"] == 200, ctl.text, 30)
-        config, = ctl.state.glob("**/edge/nginx.conf")
+        config, = find(ctl.state, "edge/nginx.conf")
         config.write_text(config.read_text() + "garbage;")
 
         # nginx still lists the first batch's copy while that stops, and repeats only a GET on another copy.

@@ -9,6 +9,7 @@ import warnings
 
 import p2p_client as p2p
 from credentials import request
+from testbed.files import find
 from testbed.local.programs import program_files
 from testbed.network.machines import NetworkCase, cluster, network_of
 from testbed.wire import until
@@ -87,7 +88,7 @@ class ReleaseCommands(NetworkCase):
     def events(self):
         """The starts and stops of all copies."""
         return [f"{' '.join(line.split()[:2])} {worker.name}" for worker in self.workers
-                for file in worker.state.glob("**/shop/events") for line in file.read_text().splitlines()]
+                for file in find(worker.state, "shop/events") for line in file.read_text().splitlines()]
 
     def begin(self, version):
         """Returns the pids of its release command and of that one's parent, once it waits."""
@@ -122,7 +123,7 @@ class ReleaseCommands(NetworkCase):
         self.write(4, "print('many\\n' * 5000); wait()", timeout="2s")
         said = self.deploy(status=7)
         self.assertRegex(said, r"(?s)lines not shown.*the whole output is in \S+ on web1.*time.*no copy has changed")
-        log, = self.workers[0].state.glob("**/releases/shop.log")
+        log, = find(self.workers[0].state, "releases/shop.log")
         self.assertRegex(log.read_text(), r"^migrating to 4 with \*\*\* .*\n(many\n){5000}")
         self.assertFalse(os.path.exists("/proc/" + (self.notes / "pids-4").read_text().split()[0]))
 
@@ -197,7 +198,7 @@ class ReleaseCommands(NetworkCase):
         until(lambda: "and was killed" in self.ctl.ran("deploy", "ls").stdout, web1.text, 120)
         self.said("deploy", "watch", "shop", status=7)
         until(lambda: not os.path.exists("/proc/" + (self.notes / "pids-1").read_text().split()[0]), web1.text)
-        log, = web1.state.glob("**/releases/shop.log")
+        log, = find(web1.state, "releases/shop.log")
 
         (self.write(2) / "release.py").write_text("")
         self.deploy()
@@ -234,7 +235,7 @@ class ReleaseCommands(NetworkCase):
         web1 = self.workers[0]
         deploy(1, 0)
         self.said("drain", "web1", "--dry-run")  # a plan looks at the data
-        tables, = web1.state.glob("**/shop/tables")
+        tables, = find(web1.state, "shop/tables")
         web1.stop()
         shutil.rmtree(tables.parent)
         web1.start("worker")

@@ -3,6 +3,7 @@
 import json
 import unittest
 
+from testbed.files import find
 from testbed.network.machines import Machines, NetworkCase
 
 INTERNAL_NAME = "node.p2p-admin.internal"  # nodes ask for this server name; only then certificates of clients count
@@ -38,7 +39,7 @@ class RequestRate(NetworkCase):
 
     def figure(self, name):
         """Of the node's metrics; its own machine has no limit."""
-        lines = self.web1.tool("curl", "-s", "--unix-socket", next(self.web1.state.glob("**/*.sock")), "-H",
+        lines = self.web1.tool("curl", "-s", "--unix-socket", next(find(self.web1.state, "*.sock")), "-H",
                                f"Authorization: Bearer {self.token('eve')}", "http://x/metrics")[1].splitlines()
         return sum(float(line.split()[-1]) for line in lines if line.startswith(name))
 

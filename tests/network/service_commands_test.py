@@ -6,6 +6,7 @@ import ssl
 import unittest
 
 import p2p_client as p2p
+from testbed.files import find
 from testbed.network.apply_kit import ApplyCase
 from testbed.network.machines import NetworkCase, cluster, network_of
 from testbed.wire import until
@@ -38,7 +39,7 @@ class ServiceCommands(ApplyCase):
 
     def marked(self, mark, service="shop"):
         """The machines on which that file is in the service's data folder."""
-        return [name for name in self.NAMES if list(self.net[name].state.glob(f"**/{service}/{mark}"))]
+        return [name for name in self.NAMES if list(find(self.net[name].state, f"{service}/{mark}"))]
 
     def key_of(self, name, role):
         return self.hub.run("user", "add", name, "--role", role, "--api-key", "-q").strip()
@@ -179,9 +180,9 @@ class MachineThatIsOff(NetworkCase):
             self.assertEqual(hub.run("run", "--in", "shop", "--", "echo here"), "web2 | here\n")
             said = hub.run("run", "--in", "db", "--", 'touch "$DATA_DIR/dump"', code=7)
             self.assertRegex(said, "web1.*the machine is off")
-            self.assertEqual(list(net["web2"].state.glob("**/db/dump")), [])
+            self.assertEqual(list(find(net["web2"].state, "db/dump")), [])
 
-            rows, = net["web1"].state.glob("**/db/rows")
+            rows, = find(net["web1"].state, "db/rows")
             rows.unlink()
             net["web1"].start("worker", "--coord", hub.at, ready=False)
             until(lambda: "stateful_data_missing" in hub.ran("status", "-o", "json").stdout, lambda: hub.ran("status"), 90)
@@ -189,7 +190,7 @@ class MachineThatIsOff(NetworkCase):
             self.assertIn("the data of db is missing", hub.run("run", "--runbook", "dump", code=7))
             ran = hub.ran("run", "--in", "db", "--", 'touch "$DATA_DIR/dump"')
             self.assertIn("the data of db is missing on web1", ran.stderr)
-            self.assertEqual([path for name in ("web1", "web2") for path in net[name].state.glob("**/db/dump")], [])
+            self.assertEqual([path for name in ("web1", "web2") for path in find(net[name].state, "db/dump")], [])
 
 
 if __name__ == "__main__":

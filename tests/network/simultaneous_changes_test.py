@@ -6,6 +6,7 @@ import signal
 import unittest
 
 import p2p_client as p2p
+from testbed.files import find
 from testbed.network.machines import NetworkCase, cluster, network_of
 from testbed.wire import until
 
@@ -89,7 +90,7 @@ class SimultaneousChanges(NetworkCase):
 
         job = client.run("true", node="web1")[0].job_id
         self.ctl.stop()
-        record, = self.ctl.state.rglob(f"{job}.json")  # these machines cannot reboot, so the record gets the warning by hand
+        record, = find(self.ctl.state, f"{job}.json")  # these machines cannot reboot, so the record gets the warning by hand
         record.write_text(record.read_text().replace('"return_code":', f'"warnings":["{OUTAGE}"],"return_code":'))
         self.ctl.start("coordinator")
         self.ctl.wait_nodes("ctl", "web1", "web2")

@@ -2,11 +2,13 @@
 
 import json
 
+from testbed.files import find
+
 # Every command gets a token, refusals are recorded, and a worker renews its certificate by itself soon after it has joined.
 # The end of a job or rollout can be recorded after its command has returned, so only its start counts.
 NO_CHANGE = {"token.issue", "request", "certificate.renew", "job.end", "deploy.end"}
 
 
 def changes_recorded(machine):
-    lines = [line for log in machine.state.rglob("audit.jsonl") for line in log.read_text().split("\n")[:-1]]
+    lines = [line for log in find(machine.state, "audit.jsonl") for line in log.read_text().split("\n")[:-1]]
     return [record for record in map(json.loads, lines) if record["action"] not in NO_CHANGE]
