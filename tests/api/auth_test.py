@@ -67,7 +67,7 @@ DONE |= dict.fromkeys(("/auth/join", "/auth/claim", "/admin/join-tokens/0", "/ad
                        "/cluster/coordinators", "/admin/coordinators/recover", "/admin/coordinators/handover",
                        "/admin/ca", "/admin/ca/rotate", "/admin/ca/finish", "/auth/ca",
                        "/admin/hubs/nobody", "/admin/hubs/nobody/remove", "/admin/coordinators/dismiss",
-                       "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can",
+                       "/admin/labels", "/admin/rules", "/admin/rules/0", "/auth/can", "/batch/access", "/batch/labels",
                        "/auth/sso/start", "/auth/sso/finish", "/admin/sso"), 503)
 
 
@@ -101,7 +101,7 @@ class Matrix(NodeCase):
     def wanted(verb, path, least, rank):
         """The status that the table gives this caller."""
         refused = {"POST /admin/join-tokens": 503, "POST /jobs": 422, "POST /deployments": 422, "POST /vars": 422,
-                   "DELETE /vars/changes/0": 409, "POST /runbooks": 422}
+                   "DELETE /vars/changes/0": 409, "POST /runbooks": 422, "POST /batch/runbooks": 422, "POST /batch/vars": 422}
         done = refused.get(f"{verb} {path}", DONE.get(path, 200))
         if least == "open":
             return done

@@ -29,6 +29,11 @@ WEB = {"nodes": ["web"]}
 JOBS = {"command": "echo $((6 * 7))", "unit": {"name": "shop", "action": "restart"}, "config": {"log.level": "info"},
         "patch": {"security": True, "check": "true patch-1"}, "upgrade": {"packages": ["a" * 64]},
         "reboot": {"check": "true reboot-1"}}
+NO_LABELS = "44136fa355b3678a1146ad16f7e8649e"   # the digest
+
+
+def part(path, digest="absent", **body):
+    return {"path": path, "if_match": digest, "body": body}
 
 
 def recorded(path, verb, sent, response):
@@ -107,6 +112,7 @@ class Tour:
         for operation in ("pauseRunbook", "getRunbook", "resumeRunbook"):
             self.use(operation, "vacuum")
         self.use("listRunbooks", query="export=1")
+        self.use("setManyRunbooks", parts=[part("/runbooks", runbooks=[{"name": "load", "job": {"command": "uptime"}}])])
         self.use("setReceiver", name="ops", runbook="vacuum", on=["failed"])
         self.use("testReceiver", "ops")
         self.use("muteMachines", duration_ms=60000, **WEB)
@@ -175,6 +181,10 @@ class Tour:
         self.use("createToken", node_id="script", role="viewer")
         self.use("revokeTokens", subject="script")
         self.use("changeLabels", set={"team": "shop"}, nodes=["web", "off"])
+        self.use("changeManyLabels", parts=[part("/admin/labels", NO_LABELS, nodes=["ctl"], set={"rack": "1"})])
+        self.use("addUsersAndRules", parts=[part("/admin/users", name="finn", invite=False),
+                                            part("/admin/rules", user="finn", action="logs", nodes=["later"])])
+        self.use("changeManyVariables", parts=[part("/vars", set=[{"name": "ZONE", "value": "a", "secret": False}], **WEB)])
         self.use("addHub", "web", address=f"{self.web.address}:8443")
         self.use("planRemoval", **WEB)
 

@@ -1,4 +1,4 @@
-p2p_folder(service_layer COLD "catalogue/|lists/|mcp/|openapi/|pages/|status/|rpc/(broadcast|cache|peer)|change_route|dry_run|node_detail")
+p2p_folder(service_layer COLD "catalogue/|lists/|mcp/|openapi/|pages/|status/|rpc/(broadcast|cache|peer)|batch_route|change_route|dry_run|node_detail")
 file(GLOB page CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/web/dist/*)
 p2p_embed_assets(p2p_service_layer embedded_page ${page} ${PROJECT_SOURCE_DIR}/web/p2p.js ${PROJECT_SOURCE_DIR}/web/p2p.d.ts)
 p2p_embed_text(p2p_service_layer openapi_files ${CMAKE_CURRENT_SOURCE_DIR}/openapi/tags.json

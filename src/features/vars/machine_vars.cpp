@@ -137,9 +137,10 @@ void MachineVars::fetch(Job done) {
     fetch_error_ = taken ? "" : "it cannot fetch its variables: " + taken.error().message();
     for (Job& job : std::exchange(waiting_, {})) job();
   };
-  Value stamps = Value::object();
+  Object stamps;
   for (const VarEntry& entry : settled_)
-    if (entry.selection.selects({self->id, self->labels})) stamps.set(entry.key(), entry.stamp);
+    if (entry.selection.selects({self->id, self->labels}))
+      stamps.emplace_back(entry.key(), Value(entry.stamp));
   const Value request{
       {"labels", var_labels_of(*self)}, {"instance", node_.facts.instance}, {"stamps", std::move(stamps)}};
   if (node_.leadership.check_may_write()) return finish(serve_(self->id, request));

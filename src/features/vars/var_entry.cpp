@@ -155,8 +155,10 @@ std::string var_digest(const VarEntries& entries, const std::string& name) {
 }
 
 void put_var(VarEntries& entries, VarEntry entry) {
-  if (const VarEntry* const old = find_var(entries, entry))
-    entries.erase(entries.begin() + (old - entries.data()));
+  if (const VarEntry* const old = find_var(entries, entry)) {
+    entries[static_cast<std::size_t>(old - entries.data())] = std::move(entry);
+    return;
+  }
   const auto place = std::ranges::upper_bound(entries, entry.key(), {}, &VarEntry::key);
   entries.insert(place, std::move(entry));
 }

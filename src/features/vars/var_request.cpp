@@ -1,6 +1,8 @@
 #include "vars/var_request.hpp"
 
 #include <algorithm>
+#include <map>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -86,6 +88,14 @@ Result<void> check_var_entries(const VarEntries& entries) {
   return {};
 }
 
+/// What the parts of a batch must have in common.
+Value shared_var_members(VarRequest request) {
+  request.set.clear();
+  request.keep.clear();
+  if (request.services) request.services->clear();
+  return to_request(request);
+}
+
 }  // namespace
 
 constinit const DocumentType VarRequest::Setting::document = document_type<Setting>(var_setting_fields);
@@ -120,11 +130,45 @@ Result<void> VarRequest::validate() {
   for (const std::string& name : remove)
     entries.push_back({.name = name, .selection = selection, .services = readers, .is_removed = true});
   for (VarEntry& entry : entries) entry.reloads = reloads;
+  std::ranges::sort(keep);
   return check_var_entries(entries);
 }
 
+Result<VarRequest> VarRequest::joined(const std::vector<VarRequest>& parts) {
+  VarRequest whole = parts.front();
+  const Value shared = shared_var_members(whole);
+  if (!whole.move.empty() || !whole.remove.empty() || whole.from)
+    return invalid_var("move, from and remove: they cannot be part of a batch");
+  // By name, which is the order of the table.
+  std::map<std::string_view, std::pair<const VarEntry*, std::string_view>> all;
+  whole.keep.clear();
+  for (const VarRequest& part : parts) {
+    if (shared_var_members(part) != shared)
+      return invalid_var("the parts of a batch may differ only in set, keep and the services in for");
+    std::vector<std::string_view> digests;
+    for (const auto digest : std::views::split(part.if_match, ','))
+      digests.emplace_back(digest.begin(), digest.end());
+    if (digests.size() != part.entries.size())
+      return invalid_var("if_match: expected one digest for each name");
+    for (std::size_t i = 0; i < digests.size(); ++i)
+      if (!all.try_emplace(part.entries[i].name, &part.entries[i], digests[i]).second)
+        return invalid_var(part.entries[i].name + " is given twice");
+    whole.keep.insert(whole.keep.end(), part.keep.begin(), part.keep.end());
+  }
+  if (all.size() > max_joined_entries)
+    return invalid_var(fmt::format("a batch can have at most {} variables", max_joined_entries));
+  std::ranges::sort(whole.keep);
+  whole.entries.clear();
+  whole.if_match.clear();
+  for (const auto& [name, each] : all) {
+    whole.if_match.append(whole.entries.empty() ? "" : ",").append(each.second);
+    whole.entries.push_back(*each.first);
+  }
+  return whole;
+}
+
 bool VarRequest::keeps(const std::string& name) const {
-  return std::ranges::count(keep, name) + std::ranges::count(move, name) > 0;
+  return std::ranges::binary_search(keep, name) || std::ranges::count(move, name) > 0;
 }
 
 Result<const VarEntry*> VarRequest::source_of(const VarEntry& entry, const VarEntries& stored) const {

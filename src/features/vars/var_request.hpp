@@ -9,7 +9,7 @@
 namespace p2p {
 
 struct VarRequest {
-  static constexpr std::size_t max_entries = 500;
+  static constexpr std::size_t max_entries = 500, max_joined_entries = 5'000;
   struct Setting {
     std::string name{}, value{};
     bool is_secret = true;
@@ -21,7 +21,7 @@ struct VarRequest {
   };
 
   std::vector<Setting> set{};
-  std::vector<std::string> keep{}, move{}, remove{};
+  std::vector<std::string> keep{}, move{}, remove{};  ///< `validate` sorts `keep`
   Selection selection{};
   std::optional<Source> from{};
   std::optional<std::vector<std::string>> services{};
@@ -42,6 +42,8 @@ struct VarRequest {
   [[nodiscard]] std::vector<Selection> selections_in(const VarEntries& stored) const;
   /// In the form of `if_match`.
   [[nodiscard]] std::string digests_in(const VarTable& table) const;
+  /// One change for the parts of a batch. They only `set` and `keep` different names, have `if_match`, and are alike but for `for`.
+  [[nodiscard]] static Result<VarRequest> joined(const std::vector<VarRequest>& parts);
   static const DocumentType document;
 
   struct Cluster {

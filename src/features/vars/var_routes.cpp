@@ -1,4 +1,5 @@
 // The routes of /vars. Neither their responses nor the audit log get the value of a secret.
+#include "service_layer/batch_route.hpp"
 #include "service_layer/dry_run.hpp"
 #include "vars/cluster_vars.hpp"
 
@@ -42,6 +43,34 @@ void change_vars(ClusterVars* vars, const RouteChange<VarRequest, VarChangePage>
                });
 }
 
+Result<BatchStart> read_var_batch(ClusterVars* vars, BatchParts parts, ChangeCall& call) {
+  std::vector<VarRequest> requests;
+  for (BatchPart& part : parts) {
+    Result<VarRequest> request = part.read<VarRequest>("/vars");
+    if (!request) return fail(request.error());
+    request->if_match = part.if_match;
+    part.event.action = "var.set";
+    part.event.object = request->audit_object();
+    for (const VarEntry& entry : request->entries) part.objects.push_back("variable " + entry.key());
+    requests.push_back(*std::move(request));
+  }
+  Result<VarRequest> joined = VarRequest::joined(requests);
+  if (!joined) return fail(joined.error());
+  return BatchStart(
+      [vars, whole = *std::move(joined), parts, by = call.request.caller](const BatchDone& done) {
+        const auto differences = std::make_shared<Differences>();
+        vars->change(whole, by, differences, [parts, differences, done](const Result<VarChangePage>& page) {
+          if (!page) return done(fail(page.error()));
+          record_batch_differences(parts, *differences);
+          if (page->change.status() == "running")
+            for (BatchPart& part : parts) part.event.outcome = "started";
+          VarChangePage shown = *page;
+          shown.digest.clear();  // they are not in the order of the parts
+          done(to_response(shown));
+        });
+      });
+}
+
 void show_var_change(ClusterVars& vars, ApiContext& api, const Request& request, HttpExchange& exchange) {
   vars.show(std::string(request.path_params[0].substr(0, max_change_id)),
             document_responder<VarChangePage>(api, request, exchange));
@@ -74,6 +103,13 @@ std::vector<Route> var_routes(ClusterVars& vars) {
                  .example = R"({"set": [{"name": "DB_HOST", "value": "db-1", "secret": false}], "labels": ["env=prod"], "for": ["shop"]})",
                  .errors = {Errc::not_found, Errc::conflict}}},
         "var.set", std::bind_front(&change_vars, &vars), &name_var_action),
+      batch_route(
+        {.verb = "POST", .pattern = "/batch/vars", .policy = manage_vars, .needs_writer = true,
+         .doc = {.id = "changeManyVariables", .tag = "Administration", .summary = "Set variables of different services in one change",
+                 .description = "The parts are requests to `/vars` that differ only in `set`, `keep` and `for`.",
+                 .example = R"({"parts": [{"path": "/vars", "if_match": "absent", "body": {"set": [{"name": "DB_PORT", "value": "5432", "secret": false}], "labels": ["env=prod"], "for": ["shop"]}}]})",
+                 .response_type = &VarChangePage::document, .errors = {Errc::not_found, Errc::conflict, Errc::too_large}}},
+        std::bind_front(&read_var_batch, &vars)),
       {.verb = "GET", .pattern = "/vars/changes/{change_id}", .handler = bound(&show_var_change, vars), .policy = manage_vars,
        .doc = {.id = "getVariableChange", .tag = "Administration", .summary = "Get the progress of a change of variables",
                .response_type = &VarChangePage::document, .errors = {Errc::not_found}}},

@@ -513,35 +513,41 @@ LabelNotary InventorySync::notary() const {
 
 Result<std::vector<LabelledMachine>> InventorySync::change_labels(const LabelChange& change,
                                                                   bool is_dry_run) {
+  return change_labels(std::span(&change, 1), is_dry_run);
+}
+
+Result<std::vector<LabelledMachine>> InventorySync::change_labels(std::span<const LabelChange> changes,
+                                                                  bool is_dry_run) {
   observe();
   Inventory next = inventory_;
   std::vector<LabelledMachine> rows;
-  for (const std::string& name : change.nodes) {
-    const Machine* const machine = next.find(name);
-    if (machine == nullptr || machine->is_dropped())
-      return fail(Errc::node_not_found,
-                  "no machine " + name.substr(0, 64) + " is in the inventory; nothing was changed",
-                  Value{{"hint", "p2p_admin nodes"}});
-    const Labels before = next.labels_of(*machine);
-    Labels labels = change.set;
-    labels.insert(before.begin(), before.end());
-    for (const std::string& key : change.remove) labels.erase(key);
-    if (labels.size() > max_labels)
-      return fail(Errc::invalid_params,
-                  fmt::format("{} would have {} labels, but the limit is {}; nothing was changed", name,
-                              labels.size(), max_labels));
-    rows.push_back({.node_id = name, .labels = labels, .is_changed = labels != before});
-    if (machine->shares_name && !change.set.empty())
-      rows.back().warning = fmt::format(
-          "{0}: an earlier ephemeral machine of this name still has a valid "
-          "certificate, and could use these labels; to revoke both "
-          "machines: p2p_admin forget {0} --remove",
-          name);
-    if (is_dry_run) continue;
-    // Also without a change: a machine that is off may hold labels that a restore has lost.
-    if (auto set = next.set_labels(name, std::move(labels), parts_.clock.wall()); !set)
-      return fail(set.error());
-  }
+  for (const LabelChange& change : changes)
+    for (const std::string& name : change.nodes) {
+      const Machine* const machine = next.find(name);
+      if (machine == nullptr || machine->is_dropped())
+        return fail(Errc::node_not_found,
+                    "no machine " + name.substr(0, 64) + " is in the inventory; nothing was changed",
+                    Value{{"hint", "p2p_admin nodes"}});
+      const Labels before = next.labels_of(*machine);
+      Labels labels = change.set;
+      labels.insert(before.begin(), before.end());
+      for (const std::string& key : change.remove) labels.erase(key);
+      if (labels.size() > max_labels)
+        return fail(Errc::invalid_params,
+                    fmt::format("{} would have {} labels, but the limit is {}; nothing was changed", name,
+                                labels.size(), max_labels));
+      rows.push_back({.node_id = name, .labels = labels, .is_changed = labels != before});
+      if (machine->shares_name && !change.set.empty())
+        rows.back().warning = fmt::format(
+            "{0}: an earlier ephemeral machine of this name still has a valid "
+            "certificate, and could use these labels; to revoke both "
+            "machines: p2p_admin forget {0} --remove",
+            name);
+      if (is_dry_run) continue;
+      // Also without a change: a machine that is off may hold labels that a restore has lost.
+      if (auto set = next.set_labels(name, std::move(labels), parts_.clock.wall()); !set)
+        return fail(set.error());
+    }
   if (is_dry_run) return rows;
   if (auto saved = commit(std::move(next)); !saved) return fail(saved.error());
   announce_when_due();

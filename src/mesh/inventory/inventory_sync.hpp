@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -136,6 +137,9 @@ class InventorySync {
   /// node_not_found; invalid_params for too many labels.
   [[nodiscard]] Result<std::vector<LabelledMachine>> change_labels(const LabelChange& change,
                                                                    bool is_dry_run = false);
+  /// The same for several changes, all or none.
+  [[nodiscard]] Result<std::vector<LabelledMachine>> change_labels(std::span<const LabelChange> changes,
+                                                                   bool is_dry_run);
   /// Signs all labels again, with the current CA.
   [[nodiscard]] Result<void> sign_labels_again();
   /// The response to the request of a worker.

@@ -19,6 +19,7 @@
 #include "fleet/fan_out.hpp"
 #include "fleet/replicated_table.hpp"
 #include "model/protocol_level.hpp"
+#include "service_layer/batch_route.hpp"
 
 namespace p2p {
 namespace {
@@ -114,20 +115,34 @@ void add_secret_changes(const AccessContext& node, const ClusterView& earlier, L
   std::ranges::set_difference(before, after, std::back_inserter(row.secrets_to_replace));
 }
 
-void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
-                  const Preview& preview, ChangeCall& call, AccessDone<LabelResponse> done) {
+/// The changes of one request, or of the parts of a batch.
+struct LabelChanges {
+  std::vector<LabelChange> all{};
+  std::map<std::string, std::string> if_match{};  ///< of each machine
+  std::function<void(const Differences&)> record{};
+
+  /// False if one of its machines already has a change.
+  bool add(const LabelRequest& request, std::string_view digest) {
+    all.push_back(label_change_of(request));
+    return std::ranges::all_of(all.back().nodes,
+                               [&](const std::string& id) { return if_match.emplace(id, digest).second; });
+  }
+};
+
+void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChanges& changes,
+                  const Preview& preview, AccessDone<LabelResponse> done) {
   if (auto allowed = node.leadership.check_may_write(); !allowed) return done(fail(allowed.error()));
   const ClusterViewPtr earlier = node.peers.machines();
   std::map<std::string, Labels> before;
-  for (const std::string& id : change.nodes)
+  for (const auto& [id, digest] : changes.if_match)
     if (const Machine* const machine = inventory.inventory().find(id))
       before[id] = inventory.inventory().labels_of(*machine);
   for (const auto& [id, labels] : before)
     if (auto same =
-            check_match(call.query.get("if_match"), definition_digest(labels_value(labels)), "machine " + id);
+            check_match(changes.if_match.at(id), definition_digest(labels_value(labels)), "machine " + id);
         !same)
       return done(fail(same.error()));
-  Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, preview != nullptr);
+  Result<std::vector<LabelledMachine>> rows = inventory.change_labels(changes.all, preview != nullptr);
   if (!rows) return done(fail(std::move(rows.error())));
   for (LabelledMachine& row : *rows) add_secret_changes(node, *earlier, row);
   Differences made;
@@ -136,15 +151,13 @@ void apply_labels(AccessContext& node, InventorySync& inventory, const LabelChan
         .compare("machine " + row.node_id, Value{{"labels", labels_value(before[row.node_id])}},
                  Value{{"labels", labels_value(row.labels)}});
   if (preview) return done(LabelResponse{*std::move(rows)});
-  made.record_in(call.event.params);
+  changes.record(made);
   confirm_labels(node, inventory, *std::move(rows), std::move(done));
 }
 
-/// `done` keeps `call` alive.
-void assess_labels(AccessContext& node, InventorySync& inventory, const LabelChange& change,
-                   const ImpactOptions& options, const Preview& preview, ChangeCall& call,
-                   AccessDone<LabelResponse> done) {
-  const Result<std::vector<LabelledMachine>> rows = inventory.change_labels(change, /*is_dry_run=*/true);
+void assess_labels(AccessContext& node, InventorySync& inventory, const LabelChanges& changes,
+                   const ImpactOptions& options, const Preview& preview, AccessDone<LabelResponse> done) {
+  const Result<std::vector<LabelledMachine>> rows = inventory.change_labels(changes.all, /*is_dry_run=*/true);
   if (!rows) return done(fail(rows.error()));
   // A label can carry rights and secrets.
   ImpactQuestion question{.options = options, .is_urgent = true};
@@ -162,17 +175,19 @@ void assess_labels(AccessContext& node, InventorySync& inventory, const LabelCha
     if (response) std::ranges::move(losses, std::back_inserter(response->impact.warnings));
     done(std::move(response));
   };
-  assess_change<LabelResponse>(
-      node, *node.maintenance, std::move(question), std::move(respond),
-      [&node, &inventory, change, preview, &call](AccessDone<LabelResponse> changed) {
-        apply_labels(node, inventory, change, preview, call, std::move(changed));
-      });
+  assess_change<LabelResponse>(node, *node.maintenance, std::move(question), std::move(respond),
+                               [&node, &inventory, changes, preview](AccessDone<LabelResponse> changed) {
+                                 apply_labels(node, inventory, changes, preview, std::move(changed));
+                               });
+}
+
+std::string audited_label_nodes(const LabelRequest& request) {
+  const std::set<std::string> nodes = label_change_of(request).nodes;
+  return nodes.size() == 1 ? nodes.begin()->substr(0, 64) : fmt::format("{} nodes", nodes.size());
 }
 
 Result<void> prepare_labels(const LabelRequest& request, ChangeCall& call) {
-  const std::set<std::string> nodes = label_change_of(request).nodes;
-  call.event.object =
-      nodes.size() == 1 ? nodes.begin()->substr(0, 64) : fmt::format("{} nodes", nodes.size());
+  call.event.object = audited_label_nodes(request);
   return ImpactOptions::prepare(call);
 }
 
@@ -181,8 +196,36 @@ void change_labels(AccessContext& node, InventorySync* inventory,
   if (auto allowed = node.leadership.check_may_write(); !allowed) return change.done(fail(allowed.error()));
   change.call().event.params = to_request(change.body());
   const Preview preview = preview_of(change.call());
-  assess_labels(node, *inventory, label_change_of(change.body()), ImpactOptions::of(change.call()), preview,
-                change.call(), ending(change, preview));
+  LabelChanges changes{
+      .record = [&params = change.call().event.params](const Differences& made) { made.record_in(params); }};
+  changes.add(change.body(), change.call().query.get("if_match"));
+  assess_labels(node, *inventory, changes, ImpactOptions::of(change.call()), preview,
+                ending(change, preview));
+}
+
+Result<BatchStart> read_label_batch(AccessContext& node, InventorySync* inventory, BatchParts parts,
+                                    ChangeCall& call) {
+  if (auto valid = ImpactOptions::prepare(call); !valid) return fail(valid.error());
+  LabelChanges changes{.record = std::bind_front(&record_batch_differences, parts)};
+  for (BatchPart& part : parts) {
+    const Result<LabelRequest> request = part.read<LabelRequest>("/admin/labels");
+    if (!request) return fail(request.error());
+    if (!changes.add(*request, part.if_match))
+      return fail(Errc::invalid_params,
+                  "nodes: a machine is in two parts of the batch; name each machine once");
+    part.event.action = "node.label";
+    part.event.object = audited_label_nodes(*request);
+    for (const std::string& id : request->nodes) part.objects.push_back("machine " + id);
+  }
+  return BatchStart([&node, inventory, changes, parts, &call](const BatchDone& done) {
+    for (BatchPart& part : parts) part.event.params = part.body;
+    const Preview preview = preview_of(call);
+    assess_labels(node, *inventory, changes, ImpactOptions::of(call), preview,
+                  [preview, done](Result<LabelResponse> made) {
+                    made = with_change_outcome(std::move(made));
+                    done(made ? with_preview(to_response(*made), preview) : fail(made.error()));
+                  });
+  });
 }
 
 }  // namespace
@@ -208,6 +251,15 @@ void add_label_routes(AccessContext& node, InventorySync* inventory) {
                  .example = R"({"nodes": ["web-3"], "set": {"env": "prod"}, "remove": ["team"]})",
                  .errors = {Errc::invalid_params, Errc::node_not_found, Errc::conflict, Errc::unavailable}}},
         "node.label", std::bind_front(&change_labels, std::ref(node), inventory), &prepare_labels)),
+      checked_first(writes, batch_route(
+        {.verb = "POST", .pattern = "/batch/labels",
+         .policy = policies::manage_nodes, .query = {"dry_run", "keep_available"}, .needs_writer = true,
+         .doc = {.id = "changeManyLabels", .tag = "Administration", .summary = "Give machines different labels, all or none",
+                 .description = "The parts are requests to `/admin/labels` for different machines.",
+                 .example = R"({"parts": [{"path": "/admin/labels", "if_match": "44136fa355b3678a1146ad16f7e8649e", "body": {"nodes": ["web-3"], "set": {"env": "prod"}}}]})",
+                 .response_type = &LabelResponse::document,
+                 .errors = {Errc::node_not_found, Errc::conflict, Errc::unavailable}}},
+        std::bind_front(&read_label_batch, std::ref(node), inventory))),
   });
   // clang-format on
 }

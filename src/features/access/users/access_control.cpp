@@ -73,17 +73,20 @@ void AccessControl::revoke_enrolment_token(const AccessTable::SpentToken& revoca
          std::move(done));
 }
 
-void AccessControl::add_rule(const User& user, Rule rule, AccessDone<RuleChange> done) {
+std::string AccessControl::new_rule_id(const AccessTable& table) const {
   constexpr std::size_t id_bytes = 4;
-  const AccessTablePtr table = parts_.table.snapshot();
-  const auto has_id = [&rule](const User& each) {
-    return std::ranges::count(each.rules, rule.id, &Rule::id) > 0;
-  };
+  std::string id;
+  const auto has_id = [&id](const User& user) { return std::ranges::count(user.rules, id, &Rule::id) > 0; };
+  while (id.empty() || std::ranges::any_of(table.users, has_id) ||
+         std::ranges::count(table.removed_rules, id, &AccessTable::RemovedId::id) > 0)
+    id = hex(random_key(parts_.random).reveal().substr(0, id_bytes));
+  return id;
+}
+
+void AccessControl::add_rule(const User& user, Rule rule, AccessDone<RuleChange> done) {
   // For a rule that exists, the table is published again, which shows the nodes that still lack it.
-  const bool is_new = !has_id(user);
-  while (is_new && (rule.id.empty() || std::ranges::any_of(table->users, has_id) ||
-                    std::ranges::count(table->removed_rules, rule.id, &AccessTable::RemovedId::id) > 0))
-    rule.id = hex(random_key(parts_.random).reveal().substr(0, id_bytes));
+  const bool is_new = std::ranges::count(user.rules, rule.id, &Rule::id) == 0;
+  if (is_new) rule.id = new_rule_id(*table());
   const auto differences = std::make_shared<Differences>();
   change([&](AccessTable& next) { return next.add_rule(user.name, rule); },
          [this, user, rule, is_new, differences,

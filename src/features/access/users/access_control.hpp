@@ -91,6 +91,13 @@ class AccessControl {
   [[nodiscard]] Result<RuleRow> find_rule(const std::string& id) const;
   /// Also ends the work that the rule has allowed.
   void remove_rule(const std::string& id, AccessDone<RuleChange> done, const Preview& preview = {});
+  /// A change that ends no credential. `made` gets the differences of a real change, for its audit record.
+  void change(const AccessStore::Edit& edit, Confirmed done, const Preview& preview = {},
+              const std::shared_ptr<Differences>& made = {});
+  /// For the edit of such a change: adds a new user without a credential.
+  [[nodiscard]] Result<UserCredential> enter_user(AccessTable& next, const UserRequest& request,
+                                                  const Caller& by) const;
+  [[nodiscard]] std::string new_rule_id(const AccessTable& table) const;
   /// A change that may end credentials, and with them the join and claim tokens that depend on them. `done` gets `result`
   /// with the confirmations, `ended_tokens` and the other consequences. Only on the writer.
   void revoke(const AccessStore::Edit& edit, AccessChange result, Done done, const Preview& preview = {});
@@ -143,9 +150,6 @@ class AccessControl {
   [[nodiscard]] std::vector<std::string> earlier_coordinator_warnings() const;
   [[nodiscard]] std::string owner_of_device(const std::string& id) const;
   [[nodiscard]] Result<std::vector<SsoLogin>> sso_logins_of(const User& user) const;
-  /// `made` gets the differences of a real change, for its audit record.
-  void change(const AccessStore::Edit& edit, Confirmed done, const Preview& preview = {},
-              const std::shared_ptr<Differences>& made = {});
   [[nodiscard]] Result<void> preview_change(const AccessStore::Edit& edit, Differences& differences) const;
   [[nodiscard]] Result<UserCredential> preview_user(const UserRequest& request, Role role, const Caller& by,
                                                     const Preview& preview);

@@ -54,6 +54,22 @@ Result<void> check_same_user(const User& known, const UserRequest& request, Role
   return {};
 }
 
+Result<void> check_not_removed(const AccessTable& table, const std::string& name) {
+  if (std::ranges::count(table.removed_users, name, &AccessTable::RemovedUser::name) == 0 ||
+      table.find_user(name) != nullptr)
+    return {};
+  return fail(Errc::conflict, name + " was removed, and only an explicit `user add` readmits it",
+              Value{{"reason", "removed"}});
+}
+
+Result<void> check_role_word(const UserRequest& request, Role role) {
+  if (role != Role::none || request.role.value_or("none") == "none") return {};
+  return fail(Errc::invalid_params, "role: expected none, viewer, operator or admin");
+}
+
+constexpr const char* no_provider_warning =
+    "no identity provider is set, so nobody can log in this way yet; set one with 'p2p_admin sso set'";
+
 Result<void> add_requested_user(AccessTable& table, const UserRequest& request, Role role, const Caller& by,
                                 WallTime now) {
   User user{.name = request.name, .role = role, .created = now, .created_by = by.subject};
@@ -97,10 +113,8 @@ void AccessControl::add_user(const UserRequest& request, const Caller& by, Acces
                                        : Role::viewer;
   if (auto same = known != nullptr ? check_same_user(*known, request, role) : Result<void>(); !same)
     return done(fail(same.error()));
-  if (known == nullptr && !request.invites &&
-      std::ranges::count(table->removed_users, name, &AccessTable::RemovedUser::name) > 0)
-    return done(fail(Errc::conflict, name + " was removed, and only an explicit `user add` readmits it",
-                     Value{{"reason", "removed"}}));
+  if (auto allowed = request.invites ? Result<void>() : check_not_removed(*table, name); !allowed)
+    return done(fail(allowed.error()));
   if (request.is_for_sso() || !request.invites)
     return add_without_credential(request, role, by, std::move(done), preview);
   if (preview) return done(preview_user(request, role, by, preview));
@@ -127,11 +141,23 @@ void AccessControl::add_user(const UserRequest& request, const Caller& by, Acces
          {}, differences);
 }
 
+Result<UserCredential> AccessControl::enter_user(AccessTable& next, const UserRequest& request,
+                                                 const Caller& by) const {
+  UserCredential user{request.name, request.role ? role_of(*request.role) : Role::viewer};
+  if (auto valid = check_role_word(request, user.role); !valid) return fail(valid.error());
+  if (auto allowed = check_not_removed(next, request.name); !allowed) return fail(allowed.error());
+  if (auto added = add_requested_user(next, request, user.role, by, parts_.clock.wall()); !added)
+    return fail(added.error());
+  if (!request.is_for_sso()) return user;
+  if (auto permitted = parts_.sso.permit(); !permitted) return fail(permitted.error());
+  if (!parts_.sso.has_provider()) user.warnings.emplace_back(no_provider_warning);
+  return user;
+}
+
 /// For a row that exists, the table is published again, which shows the nodes that still lack it.
 void AccessControl::add_without_credential(const UserRequest& request, Role role, const Caller& by,
                                            AccessDone<UserCredential> done, const Preview& preview) {
-  if (role == Role::none && request.role.value_or("none") != "none")
-    return done(fail(Errc::invalid_params, "role: expected none, viewer, operator or admin"));
+  if (auto valid = check_role_word(request, role); !valid) return done(fail(valid.error()));
   const auto differences = std::make_shared<Differences>();
   const auto edit = [&](AccessTable& next) -> Result<void> {
     if (next.find_user(request.name) == nullptr)
@@ -149,10 +175,7 @@ void AccessControl::add_without_credential(const UserRequest& request, Role role
                              .has_changed_table = is_made,
                              .confirmations = *confirmations,
                              .differences = *differences};
-        if (is_for_sso && !parts_.sso.has_provider())
-          added.warnings.emplace_back(
-              "no identity provider is set, so nobody can log in this way yet; set one with 'p2p_admin sso "
-              "set'");
+        if (is_for_sso && !parts_.sso.has_provider()) added.warnings.emplace_back(no_provider_warning);
         done(std::move(added));
       },
       preview, differences);

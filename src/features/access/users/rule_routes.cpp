@@ -6,39 +6,17 @@
 #include <string>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "access/access.hpp"
 #include "access/route_checks.hpp"
+#include "access/users/rule_plan.hpp"
 #include "access/users/rule_texts.hpp"
 #include "bridge/node_selector.hpp"
-#include "feature/job_spec.hpp"
 #include "feature/service_impact.hpp"
 #include "fleet/broadcast.hpp"
-#include "model/absent_machines.hpp"
-#include "model/value_text.hpp"
 #include "service_layer/lists/where.hpp"
 
 namespace p2p {
 namespace {
-
-Result<User> user_named(const AccessControl& control, std::string_view name) {
-  const AccessTablePtr table = control.table();
-  if (const User* const user = table->find_user(name)) return *user;
-  return fail(Errc::not_found, "no user " + std::string(name.substr(0, 64)),
-              Value{{"hint", "p2p_admin user ls"}});
-}
-
-void add_new_rule_warnings(const AccessContext& node, RuleRow& row) {
-  const Result<WantedAction> act = WantedAction::parse(row.rule.action);
-  if (act && act->action == Action::runbook && !node.jobs->check_runbook(act->object, false))
-    row.warnings.push_back("there is no runbook " + act->object +
-                           "; the rule applies as soon as one has this name");
-  const ClusterViewPtr machines = node.peers.machines();
-  for (std::string& warning : unknown_node_warnings(row.rule.nodes, machines->members()))
-    row.warnings.push_back(std::move(warning));
-  add_secret_warning(node, row);
-}
 
 void respond_rules(ApiContext& api, const Request& request, HttpExchange& exchange,
                    std::span<const User> users, bool only_counts = false) {
@@ -69,7 +47,7 @@ void list_rules(AccessControl* control, ApiContext& api, const Request& request,
     return respond_error(api, request, exchange, admitted.error());
   const bool only_counts = query->get("counts") == "1" || query->get("counts") == "true";
   if (!query->has("user")) return respond_rules(api, request, exchange, control->table()->users, only_counts);
-  Result<User> user = user_named(*control, query->get("user"));
+  Result<User> user = user_named(*control->table(), query->get("user"));
   if (!user) return respond_error(api, request, exchange, user.error());
   user->rules = {rules_in_force(*control->table(), *user)};
   respond_rules(api, request, exchange, {&*user, 1}, only_counts);
@@ -82,60 +60,15 @@ void list_own_rules(ApiContext& api, const Request& request, HttpExchange& excha
   respond_rules(api, request, exchange, {&user, 1});
 }
 
-Value audited_rule(const RuleRow& row) {
-  const Value shown = to_response(row);
-  Value params;
-  if (row.rule.expires) params.set("expires", shown["expires"]);
-  for (const char* name : {"id", "user", "action", "nodes", "labels", "as", "ports"})
-    params.set(name, shown[name]);
-  return params;
-}
-
-struct RulePlan {
-  User user;
-  Rule rule;
-  bool changes_expiry = false;
-};
-
-Result<RulePlan> plan_rule(const AccessControl& control, const RuleRequest& request, const ChangeCall& call) {
-  if (auto allowed = call.api.node.leadership().check_may_write(); !allowed) return fail(allowed.error());
-  Result<Rule> rule = checked_rule(request.rule);
-  const Result<User> user = rule ? user_named(control, request.user) : fail(rule.error());
-  if (!user) return fail(user.error());
-  const WallTime now = call.api.clock.wall();
-  rule->created = now;
-  if (user->is_group()) rule->group = user->name;
-  rule->created_by = call.request.caller->subject;
-  const auto same = std::ranges::find_if(user->rules, [&](const Rule& each) { return each.is_like(*rule); });
-  if (same != user->rules.end()) *rule = *same;
-  const std::optional<WallTime> before = std::exchange(rule->expires, std::nullopt);
-  if (request.lifetime) rule->expires = std::chrono::ceil<std::chrono::seconds>(now) + *request.lifetime;
-  if (auto fits = rule->check_size(); !fits) return fail(fits.error());  // the expiry counts too
-  return RulePlan{*user, *rule, same != user->rules.end() && before != rule->expires};
-}
-
 Result<void> prepare_rule(const AccessControl* control, const RuleRequest& request, const ChangeCall& call) {
-  const Result<RulePlan> plan = plan_rule(*control, request, call);
+  const Result<RulePlan> plan = plan_rule(*control->table(), request, call);
   return plan ? Result<void>() : fail(plan.error());
-}
-
-/// Empty, or one warning about the users whom the rule takes over their limit.
-std::vector<std::string> excess_after(const AccessTable& table, const RulePlan& plan) {
-  std::vector<std::string> names;
-  for (const User& user : table.users)
-    if (user.is_sso_user() &&
-        (user.name == plan.user.name || std::ranges::count(user.sso->groups, plan.user.name) > 0) &&
-        table.rules_of(user).size() + (plan.rule.id.empty() ? 1 : 0) > TokenOrigin::max_rules)
-      names.push_back(user.name);
-  if (names.empty()) return {};
-  return {fmt::format("only the first {} rules of a user and their groups apply, and there are more for {}",
-                      TokenOrigin::max_rules, names_text(names))};
 }
 
 void add_rule(const AccessContext& node, AccessControl* control,
               const RouteChange<RuleRequest, RuleChange>& change) {
   // The table may have changed while the start was recorded.
-  const Result<RulePlan> plan = plan_rule(*control, change.body(), change.call());
+  const Result<RulePlan> plan = plan_rule(*control->table(), change.body(), change.call());
   if (!plan) return change.done(fail(plan.error()));
   const Preview preview = preview_of(change.call());
   const auto done = [&node, change, preview, excess = excess_after(*control->table(), *plan),
@@ -203,7 +136,7 @@ Result<CallerPtr> asked_user(const AccessControl& control, ApiContext& api, cons
                 Value{{"reason", "role"}});
   if (auto allowed = check_access(policies::read_rights, *caller, policies::read_rights.rules); !allowed)
     return fail(allowed.error());
-  const Result<User> user = user_named(control, *name);
+  const Result<User> user = user_named(*control.table(), *name);
   if (!user) return fail(user.error());
   auto asked = std::make_shared<Caller>();
   asked->subject = user->name;
@@ -298,6 +231,7 @@ std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control
                  .example = R"({"user": "eve", "action": "unit:nginx", "labels": ["team=shop"]})",
                  .errors = {Errc::invalid_params, Errc::not_found, Errc::conflict, Errc::unavailable}}},
         "rule.add", std::bind_front(&add_rule, std::cref(node), control), std::bind_front(&prepare_rule, control))),
+      addition_batch_route(node, control),
       checked_first(needs_users(control), change_route<NoBody, RuleChange>(
         {.verb = "DELETE", .pattern = "/admin/rules/{id}",
          .policy = policies::manage_access, .query = {"dry_run", "if_match"}, .needs_writer = true,

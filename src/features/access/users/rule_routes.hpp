@@ -12,5 +12,7 @@ struct AccessContext;
 
 /// `control` is null in local mode.
 [[nodiscard]] std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control);
+/// One of `rule_routes`.
+[[nodiscard]] Route addition_batch_route(const AccessContext& node, AccessControl* control);
 
 }  // namespace p2p

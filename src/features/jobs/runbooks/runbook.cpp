@@ -206,4 +206,11 @@ Value with_visible_job(Value members) {
   return members;
 }
 
+/// They read "runbook NAME: ..." or "rule ID already lets USER run NAME".
+bool is_runbook_warning(std::string_view warning, const std::string& name) {
+  if (warning.starts_with("rule ")) return warning.substr(warning.rfind(' ') + 1) == name;
+  warning.remove_prefix(warning.find(' ') + 1);
+  return warning.substr(0, warning.find(':')) == name;
+}
+
 }  // namespace p2p

@@ -57,4 +57,7 @@ struct Runbook {
 /// Replaces each empty table in the job, such as `reboot = {}`, with the text "{}", because Differences would omit it.
 [[nodiscard]] Value with_visible_job(Value members);
 
+/// Whether this warning of a change that sets several runbooks concerns the one named `name`.
+[[nodiscard]] bool is_runbook_warning(std::string_view warning, const std::string& name);
+
 }  // namespace p2p

@@ -108,6 +108,9 @@ std::string runbook_digest(const StoredRunbook* row) {
 }
 
 Result<void> RunbookChange::check_unchanged(const RunbookTable& table) const {
+  for (const auto& [name, digest] : matches)
+    if (auto same = check_match(digest, runbook_digest(table.find(name)), "runbook " + name); !same)
+      return same;
   if (if_match.empty()) return {};
   if (remove.empty() && (set.size() != 1 || prunes))
     return invalid_job("if_match: it applies to one runbook; send only that one, without prune");

@@ -34,8 +34,9 @@ struct RunbookChange {
   GivenRunbooks set{};
   std::string remove{};
   bool prunes = false, is_dry_run = false;
-  Preview preview{};       ///< gets the old and new values of a dry run
-  std::string if_match{};  ///< from the query
+  Preview preview{};                             ///< gets the old and new values of a dry run
+  std::string if_match{};                        ///< from the query
+  std::map<std::string, std::string> matches{};  ///< the same by name, from the parts of a batch
 
   /// As `check_match`. Only a change of one runbook can have `if_match`.
   [[nodiscard]] Result<void> check_unchanged(const RunbookTable& table) const;

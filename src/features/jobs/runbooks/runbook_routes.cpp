@@ -4,6 +4,7 @@
 #include "jobs/runbooks/runbooks.hpp"
 #include "model/documents/fields.hpp"
 #include "model/rights.hpp"
+#include "service_layer/batch_route.hpp"
 #include "service_layer/dry_run.hpp"
 
 namespace p2p {
@@ -136,6 +137,61 @@ void apply_runbooks(Runbooks* runbooks, const RouteChange<RunbookChange, Runbook
       });
 }
 
+struct RunbookBatch {
+  std::vector<BatchResult> results{};
+  Confirmations copies{};
+
+  static const DocumentType document;
+};
+constexpr std::array runbook_batch_fields{field<&RunbookBatch::results>("results", "One for each part"),
+                                          embedded<&RunbookBatch::copies>()};
+constinit const DocumentType RunbookBatch::document =
+    document_type<RunbookBatch>(runbook_batch_fields, {.response_name = "RunbookBatch"});
+
+/// Completes the audit records, and returns the response. The lists of `outcome` are sorted.
+Value report_runbook_batch(BatchParts parts, const RunbookOutcome& outcome) {
+  RunbookBatch response{.copies = outcome.copies};
+  for (BatchPart& part : parts) {
+    const Value& sent = std::as_const(part.body)["runbooks"];
+    const std::string name = text_in(sent[0]["name"]);
+    const auto own = [&name](const std::vector<std::string>& names) {
+      return Array(std::ranges::binary_search(names, name) ? 1 : 0, Value(name));
+    };
+    part.event.params = Value{{"added", own(outcome.added)},
+                              {"changed", own(outcome.changed)},
+                              {"removed", Value::array()},
+                              {"runbooks", sent}};
+    std::ranges::copy_if(outcome.warnings, std::back_inserter(response.results.emplace_back().warnings),
+                         [&name](const std::string& warning) { return is_runbook_warning(warning, name); });
+  }
+  record_batch_differences(parts, outcome.recorded);
+  return to_response(response);
+}
+
+Result<BatchStart> read_runbook_batch(Runbooks* runbooks, BatchParts parts, ChangeCall& call) {
+  RunbookChange whole;
+  for (BatchPart& part : parts) {
+    Result<RunbookChange> one = part.read<RunbookChange>("/runbooks");
+    if (!one) return fail(one.error());
+    if (one->set.size() != 1 || one->prunes)
+      return invalid_job("runbooks: a part of a batch sets one runbook, without prune");
+    const std::string name = one->set.begin()->first;
+    if (!whole.matches.emplace(name, part.if_match).second)
+      return invalid_job("runbook " + name + ": is defined twice");
+    part.event.action = "runbook.set";
+    part.event.object = one->audit_object();
+    part.objects = {"runbook " + name};
+    whole.set.merge(one->set);
+  }
+  return BatchStart(
+      [runbooks, whole = std::move(whole), parts, by = call.request.caller](const BatchDone& done) {
+        runbooks->change(whole, by, [parts, done](const Result<RunbookOutcome>& outcome) {
+          if (!outcome) return done(fail(outcome.error()));
+          done(report_runbook_batch(parts, *outcome));
+        });
+      });
+}
+
 void remove_runbook(Runbooks* runbooks, const RouteChange<NoBody, RunbookOutcome>& change) {
   const Preview preview = preview_of(change.call());
   runbooks->change({.remove = change.name(),
@@ -169,6 +225,13 @@ std::vector<Route> runbook_routes(Runbooks& runbooks) {
                    .example = R"({"runbooks": [{"name": "uptime", "job": {"command": "uptime"}}]})",
                    .errors = {Errc::conflict, Errc::too_large, Errc::unavailable}}},
           "runbook.set", std::bind_front(&apply_runbooks, &runbooks)),
+      batch_route(
+          {.verb = "POST", .pattern = "/batch/runbooks", .policy = writing, .needs_writer = true,
+           .doc = {.id = "setManyRunbooks", .tag = "Administration", .summary = "Set many runbooks unless one has changed",
+                   .description = "The parts are requests to `/runbooks` with one runbook each.",
+                   .example = R"({"parts": [{"path": "/runbooks", "if_match": "absent", "body": {"runbooks": [{"name": "load", "job": {"command": "uptime"}}]}}]})",
+                   .response_type = &RunbookBatch::document, .errors = {Errc::conflict, Errc::too_large, Errc::unavailable}}},
+          std::bind_front(&read_runbook_batch, &runbooks)),
       {.verb = "GET", .pattern = "/runbooks/{name}", .handler = bound(&show_runbook, runbooks), .policy = reading,
        .doc = {.id = "getRunbook", .tag = "Administration", .summary = "Get a runbook and the state of its schedule",
                .parameters = {{"name", "runbook_name"}}, .response_type = &RunbookRow::document,

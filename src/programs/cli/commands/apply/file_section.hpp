@@ -23,6 +23,7 @@ struct ApplyConnection {
   NodeSession& session;      ///< to a coordinator, as an administrator; its timeout applies to each request
   bool is_networked = true;  ///< false: local mode, which has neither users nor labels
   bool is_export = false;
+  bool has_batch_routes = false;    ///< on all coordinators
   bool has_changed_labels = false;  ///< copies may be moving because of this run
 };
 
@@ -63,7 +64,8 @@ class FileSection {
     return {};
   }
   /// After it: waits until the change has taken effect. An error stops the run. It may add the machines that lack the change,
-  /// and warnings, to `outcome`. Those in the response's `unreachable` and `warnings` are added anyway.
+  /// and warnings, to `outcome`. Those in the response's `unreachable` and `warnings` are added anyway. For a batch it
+  /// is called once, with the first step.
   [[nodiscard]] virtual Result<void> finish(const ApplyStep& /*step*/, const Value& /*response*/,
                                             const ApplyConnection& /*connection*/, ApplyPlan& /*outcome*/) {
     return {};

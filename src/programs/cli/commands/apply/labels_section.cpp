@@ -50,7 +50,8 @@ ApplyStep relabelling(const std::vector<std::string>& ids, const Labels& before,
                           {"set", labels_value(after)},
                           {"remove", std::move(removed)}},
                  .digest = definition_digest(labels_value(before)),
-                 .has_impact = true};
+                 .has_impact = true,
+                 .batch = {"/batch/labels"}};
   for (const std::string& id : ids) {
     step.differences.compare("machine " + id, Value{{"labels", labels_value(before)}},
                              Value{{"labels", labels_value(after)}});

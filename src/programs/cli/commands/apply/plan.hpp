@@ -51,7 +51,15 @@ struct StepWarning {
   std::set<std::string> machines{};
 };
 
-/// One request. Within a phase, steps run in the order in which they were planned.
+/// Consecutive steps with equal ones may share a request (step_batches.hpp).
+struct StepBatch {
+  std::string path{};  ///< of the batch route; empty: the step is always sent alone
+  std::string kind{};
+
+  bool operator==(const StepBatch&) const = default;
+};
+
+/// One request, or one part of a batch. Within a phase, steps run in the order in which they were planned.
 struct ApplyStep {
   ApplyPhase phase = ApplyPhase::labels;
   std::string title{};  ///< "deploy shop"
@@ -66,6 +74,7 @@ struct ApplyStep {
   bool removes_ready_copies = false;  ///< all that its service has
   StepDependencies dependencies{};
   std::vector<StepWarning> warnings{};
+  StepBatch batch{};
   FileSection* section = nullptr;  ///< set by ClusterDescription::compare
 };
 

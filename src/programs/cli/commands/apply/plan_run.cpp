@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "cli/commands/apply/held_steps.hpp"
+#include "cli/commands/apply/step_batches.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
 #include "client/query_builder.hpp"
@@ -21,14 +22,13 @@ Result<Value> send_step(const ApplyStep& step, const std::string& target, P2PCli
   return step.body.is_null() ? client.remove(target) : client.post(target, step.body);
 }
 
-void add_step_warnings(const ApplyStep& step, const Value& response, std::vector<std::string>& warnings) {
+void add_step_warnings(const std::string& title, const Value& response, std::vector<std::string>& warnings) {
   for (const Value* list : {&response["warnings"], &response["rule"]["warnings"]})
-    for (std::size_t i = 0; i < list->size(); ++i)
-      warnings.push_back(step.title + ": " + cell_text((*list)[i]));
+    for (std::size_t i = 0; i < list->size(); ++i) warnings.push_back(title + ": " + cell_text((*list)[i]));
   // The node warns only of the last ready copy.
   const Value& losses = response["service_losses"];
   for (std::size_t i = 0; i < losses.size(); ++i)
-    warnings.push_back(step.title + ": " + cell_text(losses[i]["text"]));
+    warnings.push_back(title + ": " + cell_text(losses[i]["text"]));
 }
 
 void add_planned_warnings(ApplyPlan& plan) {
@@ -91,19 +91,29 @@ std::string outage_by_labels(const ApplyStep& step, P2PClient& client,
   return {};
 }
 
-/// `digests`: of the objects that earlier steps have changed.
-Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection,
-                      std::map<std::string, std::string>& digests, ApplyPlan& outcome) {
+void note_digest(const ApplyStep& step, const Value& response, ChangedDigests& digests) {
+  if (const Value& digest = response["digest"]; !step.object.empty())
+    digests[step.object] = digest.is_string() ? digest.as_string() : std::string(absent_digest);
+}
+
+void note_response(const std::string& title, const Value& response, ApplyPlan& outcome) {
+  add_step_warnings(title, response, outcome.warnings);
+  const Value& unconfirmed = response["unreachable"];
+  for (std::size_t i = 0; unconfirmed.is_array() && i < unconfirmed.size(); ++i)
+    outcome.remainders.push_back({Remainder::Kind::unknown, "machine " + cell_text(unconfirmed[i]),
+                                  "it has not confirmed all changes, and gets them when it reconnects"});
+}
+
+Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection, ChangedDigests& digests,
+                      ApplyPlan& outcome) {
   if (auto prepared = step.section->prepare(step, connection); !prepared) return prepared;
   std::string target = step.path;
   // A copy may have failed since the plan was made.
   if (step.phase == ApplyPhase::labels && connection.args.has("keep-available"))
     target += "?keep_available=1";
-  if (!step.digest.empty()) {
-    const auto changed = digests.find(step.object);
+  if (!step.digest.empty())
     target += fmt::format("{}if_match={}", target.contains('?') ? '&' : '?',
-                          percent_encoded(changed == digests.end() ? step.digest : changed->second));
-  }
+                          percent_encoded(current_digest(step, digests)));
   Result<Value> response = send_step(step, target, connection.session.client());
   // The node gives up by itself when the copying of a large package stops advancing.
   while (!response && response.error().detail()["reason"] == Value("copying")) {
@@ -111,20 +121,78 @@ Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection,
     response = send_step(step, target, connection.session.client());
   }
   if (!response) return fail(response.error());
-  if (const Value& digest = std::as_const(*response)["digest"]; !step.object.empty())
-    digests[step.object] = digest.is_string() ? digest.as_string() : std::string(absent_digest);
-  add_step_warnings(step, *response, outcome.warnings);
-  const Value& unconfirmed = std::as_const(*response)["unreachable"];
-  for (std::size_t i = 0; unconfirmed.is_array() && i < unconfirmed.size(); ++i)
-    outcome.remainders.push_back({Remainder::Kind::unknown, "machine " + cell_text(unconfirmed[i]),
-                                  "it has not confirmed all changes, and gets them when it reconnects"});
+  note_digest(step, *response, digests);
+  note_response(step.title, *response, outcome);
   return step.section->finish(step, *response, connection, outcome);
+}
+
+/// False if the node has refused the batch. The steps are then sent one by one, so that the run stops at the one that fails.
+Result<bool> run_batch(std::span<const ApplyStep> steps, const ApplyConnection& connection,
+                       ChangedDigests& digests, ApplyPlan& outcome) {
+  const ApplyStep& first = steps.front();
+  const bool keeps_available = first.phase == ApplyPhase::labels && connection.args.has("keep-available");
+  const Result<Value> response = connection.session.client().post(
+      first.batch.path + (keeps_available ? "?keep_available=1" : ""), batch_body(steps, digests));
+  if (!response && is_refused_batch(response.error())) return false;
+  if (!response) return fail(response.error());
+  const Value& results = (*response)["results"];
+  for (std::size_t i = 0; i < std::min(steps.size(), results.size()); ++i) {
+    note_digest(steps[i], results[i], digests);
+    add_step_warnings(steps[i].title, results[i], outcome.warnings);
+  }
+  note_response(fmt::format("{}, and {} more steps", first.title, steps.size() - 1), *response, outcome);
+  if (auto finished = first.section->finish(first, *response, connection, outcome); !finished)
+    return fail(finished.error());
+  return true;
+}
+
+Result<void> run_together(std::span<const ApplyStep> steps, const ApplyConnection& connection,
+                          ChangedDigests& digests, PlanRun& run) {
+  if (steps.size() > 1) {
+    const Result<bool> is_made = run_batch(steps, connection, digests, run.outcome);
+    if (!is_made)
+      return fail(is_made.error().code(),
+                  fmt::format("sent together with the next {} steps: {}", steps.size() - 1,
+                              is_made.error().message()),
+                  is_made.error().detail());
+    if (*is_made) {
+      run.done += steps.size();
+      return {};
+    }
+  }
+  for (const ApplyStep& step : steps) {
+    if (auto made = run_step(step, connection, digests, run.outcome); !made) return made;
+    ++run.done;
+  }
+  return {};
+}
+
+/// Steps that may stop copies share a request only if one dry run shows that none of them affects a service.
+void settle_batches(ApplyPlan& plan, const ApplyConnection& connection) {
+  if (!connection.has_batch_routes)
+    for (ApplyStep& step : plan.steps) step.batch = {};
+  for (std::span<ApplyStep> rest(plan.steps); !rest.empty();) {
+    const std::span<ApplyStep> steps = rest.first(batch_length(rest));
+    rest = rest.subspan(steps.size());
+    if (!steps.front().has_impact) continue;
+    bool is_harmless = false;
+    if (steps.size() > 1) {
+      const Result<Value> preview =
+          connection.session.client().post(dry_run_target(steps.front().batch.path), batch_body(steps, {}));
+      is_harmless = preview && (*preview)["warnings"].size() == 0 && (*preview)["service_losses"].size() == 0;
+    }
+    for (ApplyStep& step : steps) {
+      step.has_impact = !is_harmless;
+      if (!is_harmless) step.batch = {};
+    }
+  }
 }
 
 }  // namespace
 
 void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection) {
   add_planned_warnings(plan);
+  settle_batches(plan, connection);
   StoppedCopies stopped;
   for (const ApplyStep& step : plan.steps) {
     step.section->add_warnings(step, connection, plan.warnings);
@@ -132,7 +200,7 @@ void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection) {
     const Result<Value> preview = send_step(step, dry_run_target(step.path), connection.session.client());
     if (preview) stopped.add(*preview);
     if (preview)
-      add_step_warnings(step, *preview, plan.warnings);
+      add_step_warnings(step.title, *preview, plan.warnings);
     else  // an earlier step may remove the obstacle
       plan.warnings.push_back(step.title +
                               ": its effect on services is not known: " + preview.error().message());
@@ -159,15 +227,16 @@ void refuse_outages(ApplyPlan& plan, const ApplyConnection& connection) {
 
 PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection) {
   PlanRun run;
-  std::map<std::string, std::string> digests;
-  for (const ApplyStep& step : plan.steps) {
-    connection.cli.terminal.note(
-        fmt::format("[{}/{}] {}\n", run.done + 1, plan.steps.size(), cell_text(Value(step.title))));
-    if (auto made = run_step(step, connection, digests, run.outcome); !made) {
-      run.error = made.error();
-      break;
-    }
-    ++run.done;
+  ChangedDigests digests;
+  while (run.done < plan.steps.size() && !run.error) {
+    const std::span<const ApplyStep> rest = std::span(plan.steps).subspan(run.done),
+                                     steps = rest.first(batch_length(rest));
+    std::string titles;
+    for (std::size_t i = 0; i < steps.size(); ++i)
+      titles +=
+          fmt::format("[{}/{}] {}\n", run.done + i + 1, plan.steps.size(), cell_text(Value(steps[i].title)));
+    connection.cli.terminal.note(titles);
+    if (auto made = run_together(steps, connection, digests, run); !made) run.error = made.error();
   }
   return run;
 }

@@ -122,7 +122,8 @@ class RunbooksSection final : public FileSection {
                      .path = "/runbooks",
                      .body = Value::object().set("runbooks", Array(1, runbook_request(listed_.at(name)))),
                      .object = "runbook " + name,
-                     .digest = digest_of(name)};
+                     .digest = digest_of(name),
+                     .batch = {"/batch/runbooks"}};
       step.differences.compare(step.object, known_.contains(name) ? shown_runbook(known_.at(name)) : Value(),
                                shown_runbook(listed_.at(name)));
       step.dependencies = {
@@ -147,15 +148,12 @@ class RunbooksSection final : public FileSection {
     return {};
   }
 
-  void add_warnings(const ApplyStep& step, const ApplyConnection& connection,
+  void add_warnings(const ApplyStep& step, const ApplyConnection&,
                     std::vector<std::string>& warnings) const override {
     if (step.has_impact) return;
-    const Result<Value> preview =
-        connection.session.client().post(step.path, Value(step.body).set("dry_run", true));
-    if (!preview)
-      return warnings.push_back(step.title + ": its dry run has failed: " + preview.error().message());
-    for (std::size_t i = 0; i < (*preview)["warnings"].size(); ++i)
-      warnings.push_back(step.title + ": " + cell_text((*preview)["warnings"][i]));
+    const std::string name = string_or_empty(step.body["runbooks"][0]["name"]);
+    for (const std::string& doubt : doubts_)
+      if (is_runbook_warning(doubt, name)) warnings.push_back(step.title + ": " + doubt);
   }
 
   [[nodiscard]] std::string exported(const ClusterModel&, ApplyPlan& gaps) const override {
@@ -179,6 +177,7 @@ class RunbooksSection final : public FileSection {
   /// Finds the changed runbooks, and has the node check them together. Only it knows its time zones, facts and limits.
   [[nodiscard]] Result<void> check_at_node(P2PClient& client) {
     changed_.clear();
+    doubts_.clear();
     Array definitions;
     for (const auto& [name, runbook] : listed_) {
       const auto old = known_.find(name);
@@ -192,6 +191,8 @@ class RunbooksSection final : public FileSection {
     const Result<Value> preview =
         client.post("/runbooks", Value{{"runbooks", std::move(definitions)}, {"dry_run", true}});
     if (!preview) return located(preview.error());
+    for (std::size_t i = 0; i < (*preview)["warnings"].size(); ++i)
+      doubts_.push_back(cell_text((*preview)["warnings"][i]));
     // Such as a zone in another letter case.
     for (std::size_t i = 0; i < (*preview)["unchanged"].size(); ++i)
       changed_.erase(string_or_empty((*preview)["unchanged"][i]));
@@ -221,6 +222,7 @@ class RunbooksSection final : public FileSection {
   std::map<std::string, Runbook> listed_, known_;
   std::map<std::string, std::string> digests_;
   std::set<std::string> changed_;
+  std::vector<std::string> doubts_;  // the node's warnings about those
   const TomlNode* node_ = nullptr;
 };
 

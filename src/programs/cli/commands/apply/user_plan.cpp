@@ -60,6 +60,7 @@ class UserSteps {
   [[nodiscard]] std::string user_path() const { return "/admin/users/" + percent_encoded(name_); }
 
   ApplyStep& add(ApplyPhase phase, std::string title, std::string path, Value body) {
+    const bool is_addition = path == "/admin/users" || path == "/admin/rules";
     return plan_.steps.emplace_back(
         ApplyStep{.phase = phase,
                   .title = std::move(title),
@@ -67,7 +68,8 @@ class UserSteps {
                   .body = std::move(body),
                   .object = "user " + name_,
                   .digest = known_ != nullptr ? known_->row.digest : std::string(absent_digest),
-                  .has_impact = phase == ApplyPhase::take_access});
+                  .has_impact = phase == ApplyPhase::take_access,
+                  .batch = {is_addition ? "/batch/access" : ""}});
   }
 
   void create(const UserEntry& wanted) {

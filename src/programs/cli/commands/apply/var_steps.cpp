@@ -120,8 +120,9 @@ void add_var_remainders(const VarTransition& change, const ClusterModel& model, 
 /// Entries that differ only in their names and values share a request, so that a service tries a host and its port together.
 class VarRequests {
  public:
-  /// `entries`: those of the variable before its first move.
-  void add(const ListedVariable& listed, VarEntries entries, const std::vector<VarMove>& moves) {
+  /// `entries`: those of the variable before its first move. `is_read`: by a running service.
+  void add(const ListedVariable& listed, VarEntries entries, const std::vector<VarMove>& moves,
+           bool is_read) {
     std::map<bool, std::size_t> turns;
     for (const VarMove& move : moves) {
       const VarEntry& entry = move.after ? *move.after : *move.before;
@@ -129,6 +130,7 @@ class VarRequests {
       const std::string text = json::dump(shared);
       Request& request = requests_[{move.is_late, turns[move.is_late]++, !move.after, text}];
       request.shared = std::move(shared);
+      request.is_read = request.is_read || is_read;
       request.changes.push_back({move, var_digest(entries, entry.name)});
       if (move.before)
         std::erase_if(entries, [&](const VarEntry& old) { return old.selection == move.before->selection; });
@@ -150,9 +152,11 @@ class VarRequests {
         return std::pair(entry.is_secret, entry.name);
       });
       const std::span<const Change> all(request.changes);
-      for (std::size_t at = 0; at < all.size(); at += max_vars_in_step)
+      for (std::size_t at = 0; at < all.size(); at += max_vars_in_step) {
         plan.steps.push_back(
             step_of(request.shared, all.subspan(at, std::min(max_vars_in_step, all.size() - at))));
+        plan.steps.back().batch = batch_of(request, std::get<1>(key));
+      }
     }
     for (const auto& [name, own] : warnings_) {
       std::vector<ApplyStep*> steps;
@@ -172,7 +176,17 @@ class VarRequests {
   struct Request {
     Value shared{};
     std::vector<Change> changes{};
+    bool is_read = false;
   };
+
+  /// A batch is tried and undone as a whole, so services share one only for variables that no running copy reads.
+  static StepBatch batch_of(const Request& request, std::size_t turn) {
+    const VarMove& move = request.changes.front().move;
+    if (move.is_late || !move.after || changes_selectors(move)) return {};
+    Value shared = request.shared;
+    if (!request.is_read) shared.set("for", nullptr);
+    return {"/batch/vars", fmt::format("{} {}", turn, json::dump(shared))};
+  }
 
   static bool changes_selectors(const VarMove& move) {
     return move.before && move.after && move.before->selection != move.after->selection;
@@ -305,7 +319,7 @@ Result<void> plan_listed_variable(const std::string& name, const ListedVariable&
   if (!moves) return fail(moves.error());
   warn_of_moved_secrets(change, input, requests.warnings(name));
   if (!moves->empty()) warn_of_lost_var(change, input, requests.warnings(name).of_losses);
-  requests.add(listed, stored, *moves);
+  requests.add(listed, stored, *moves, !uses.empty());
   if (moves->empty()) add_unapplied_vars(name, known, input, plan);
   add_var_remainders(change, input.future, plan);
   return {};
@@ -317,7 +331,7 @@ void prune_variable(const std::string& name, const KnownVariables& known, const 
   std::vector<VarMove> moves;
   for (const VarEntry& entry : stored)
     if (!entry.is_secret) moves.push_back({entry, std::nullopt, true});
-  requests.add({}, stored, moves);
+  requests.add({}, stored, moves, known.uses.contains(name));
   const ListedVariable unlisted;
   const VarEntries secrets = future_var_entries(unlisted, stored, input);
   const VarUses uses = possible_var_uses(name, known, input.now);
