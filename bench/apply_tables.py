@@ -1,11 +1,11 @@
-"""What `apply` costs. It needs root. One coordinator is real. The other machines are written into its inventory and are off, so they
-send no reports about their services and settings. P2P_BENCH_ROWS selects among:
+"""What `apply` costs. It needs root. One coordinator is real. The other machines are written into its inventory and are off, so
+they send no reports about their services and settings. P2P_BENCH_ROWS selects among:
 
-check    An unchanged `apply --check`. The file labels up to 1,000 machines, and has a setting, a variable and 100 deployments, each
-         of which selects a tenth of the machines by label.
-entries  The node's CPU for the first `apply` and for an unchanged one, with 90 and 900 entries of each kind in KINDS. A cluster has
-         at most 500 runbooks and 100 schedules, and each deployment starts a process, so these have fewer. Receivers (16) and
-         settings are too few to measure. P2P_BENCH_KINDS=users,rules selects kinds."""
+check    An unchanged `apply --check`. The file labels up to 1,000 machines, and has a setting, a variable and 100 deployments,
+         each of which selects a tenth of the machines by label.
+entries  The node's CPU for the first `apply` and for an unchanged one, with 90 and 900 entries of each kind in KINDS. A cluster
+         has at most 500 runbooks and 100 schedules, and each deployment starts a process, so these have fewer. Receivers (16)
+         and settings are too few to measure. P2P_BENCH_KINDS=users,rules selects kinds."""
 import json
 import os
 import pathlib
