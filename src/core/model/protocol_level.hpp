@@ -61,6 +61,7 @@ inline constexpr int var_types_level = 15;           ///< types in `vars` of ser
 inline constexpr int teams_level = 16;               ///< single sign-on, groups and the rules of auditors
 
 // Not yet released
+inline constexpr int batch_routes_level = 17;        ///< the routes of /batch
 inline constexpr int data_archive_level = 17;        ///< `service backup` and `service restore`
 inline constexpr int data_reports_level = 17;        ///< copies report whether they have data
 inline constexpr int in_service_level = 17;          ///< `--in` of commands, shells and runbooks

@@ -188,7 +188,7 @@ Result<ApplyPlan> ClusterDescription::compare(ApplyConnection& connection, bool 
   if (auto same = check_cluster(*facts); !same) return fail(same.error());
   connection.is_networked = facts->is_networked;
   connection.has_batch_routes = std::ranges::none_of(facts->machines, [](const NodeRow& row) {
-    return (row.is_self || row.is_coordinator()) && !row.is_off() && row.level() < var_move_level;
+    return (row.is_self || row.is_coordinator()) && !row.is_off() && row.level() < batch_routes_level;
   });
   PlanInput input{.now = {facts->machines}, .future = {facts->machines}, .caller = facts->caller};
   std::vector<const FileSection*> described;
