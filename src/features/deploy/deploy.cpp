@@ -12,6 +12,7 @@
 #include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
 #include "deploy/machine/stateful_starts.hpp"
+#include "deploy/machine/versions_to_keep.hpp"
 #include "deploy/maintenance/drainer.hpp"
 #include "deploy/maintenance/reservation_server.hpp"
 #include "deploy/maintenance/unhealthy_restarts.hpp"
@@ -261,6 +262,7 @@ class DeployFeature final : public Feature {
     add_deployment_routes(node, reader_, changes_);
     add_package_routes(node, packages_);
     versions_.start();
+    node.loader.kept_versions = [this] { return versions_to_keep(table_.snapshot(), versions_.installed()); };
   }
 
   [[nodiscard]] DeployInterfaces interfaces() {

@@ -11,6 +11,7 @@
 
 #include "base/result.hpp"
 #include "framework/service_registry.hpp"
+#include "hosting/environments/kept_versions.hpp"
 
 namespace p2p {
 
@@ -62,6 +63,8 @@ class ServiceLoader {
   };
   /// Asked before a process of an exclusive service is started, and repeatedly while it waits.
   std::function<LeaseAnswer(const std::string& folder)> ask_lease;
+  /// Says whose virtual environments must stay. Unless it is set before the loader starts, none is removed.
+  std::function<KeptVersions()> kept_versions;
 
  protected:
   ~ServiceLoader() = default;

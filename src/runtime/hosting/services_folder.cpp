@@ -9,6 +9,7 @@
 #include "base/text/text_encoding.hpp"
 #include "base/text/trimmed.hpp"
 #include "base/threads/pool_job.hpp"
+#include "hosting/environments/environment_cleaner.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/templates/new_service.hpp"
 
@@ -78,13 +79,11 @@ void ServicesFolder::start() {
     return true;
   };
   run_on_pool(loop_, alive_, sweep, [this](bool) { rescan(); });
-  // Only a start marks an environment as used, and a service may have run for over a year before this one.
-  loop_.post_at(loop_.clock().now() + std::chrono::hours(1), [this, alive = std::weak_ptr(alive_)] {
-    if (alive.expired()) return;
-    (void)loop_.run_blocking([environments = settings_.hosts.environments] {  // or after the next start
-      remove_unused_environments(environments, std::filesystem::file_time_type::clock::now());
-    });
-  });
+  if (!kept_versions) return;
+  EnvironmentPlaces places{settings_.services_dir, settings_.hosts.environments, settings_.hosts.path(),
+                           settings_.accounts};
+  environment_cleaner_ = std::make_unique<EnvironmentCleaner>(
+      loop_, log_, std::move(places), *settings_.hosts.environment_holds, kept_versions);
 }
 
 void ServicesFolder::stop() {
@@ -99,6 +98,7 @@ void ServicesFolder::stop() {
     at->adopting.reset();
   }
   watch_.reset();
+  environment_cleaner_.reset();
   sdk_header_.reset();
   compiler_.reset();
 }

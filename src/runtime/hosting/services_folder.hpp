@@ -43,6 +43,8 @@
 
 namespace p2p {
 
+class EnvironmentCleaner;
+
 struct HostingSettings {
   std::string services_dir = "./services";
   std::string state_dir;  ///< contains `build/`; paths of logs are relative to it
@@ -249,6 +251,7 @@ class ServicesFolder final : public ServiceLoader {
   std::int64_t last_change_ = 0;
   Instant last_change_at_{};
   std::unique_ptr<FolderWatch> watch_;
+  std::unique_ptr<EnvironmentCleaner> environment_cleaner_;
   std::shared_ptr<SurvivingPrograms> survivors_;
   std::map<std::string, std::unique_ptr<Folder>, std::less<>> folders_;
   std::set<std::string, std::less<>> disabled_;

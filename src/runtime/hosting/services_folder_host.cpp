@@ -160,7 +160,11 @@ HostInstance::Launcher ServicesFolder::launcher_for(const std::string& name, con
     account->program = {.outlives_node = !result.settings.exclusive, .stop_timeout = result.settings.stop};
     if (!result.settings.exclusive) record = recorder_for(name, result);
   }
-  return [plain = std::move(plain), account, record, why_shared = result.account.why_shared,
+  std::shared_ptr<const void> hold;
+  if (result.environment)
+    hold = settings_.hosts.environment_holds->add(
+        {.service = name, .names = result.environment->names, .is_complete = true});
+  return [plain = std::move(plain), account, record, hold, why_shared = result.account.why_shared,
           copy = deleted_on_pool(loop_, alive_, result.copy)] {
     HostLaunch launch = plain();
     launch.account = account;

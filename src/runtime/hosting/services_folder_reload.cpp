@@ -12,6 +12,7 @@
 #include "base/files/transient_error.hpp"
 #include "base/threads/pool_job.hpp"
 #include "hosting/compiling/compile_error.hpp"
+#include "hosting/environments/environment_cleaner.hpp"
 #include "hosting/folder/main_files.hpp"
 #include "hosting/folder/misnamed_files.hpp"
 #include "hosting/libraries/library.hpp"
@@ -218,6 +219,7 @@ void ServicesFolder::examine_folder(Folder& at, FolderListing listing) {
   if (first_scan_done_ && at.examined_stamp != listing.stamp) examine_dependents(at.name);
   at.examined_stamp = listing.stamp;
   at.examined_installation = listing.installation;
+  if (environment_cleaner_) environment_cleaner_->folder_changed(at.name);
   at.listed_files = listing.files;
   const bool force = std::exchange(at.request, Request::none) == Request::load;
   at.was_forced = force;

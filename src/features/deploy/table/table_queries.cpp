@@ -2,16 +2,21 @@
 
 namespace p2p {
 
+std::vector<std::string> packages_of(const Deployment& deployment) {
+  std::vector<std::string> all;
+  for (const std::string& package : {deployment.package, deployment.rollout.package})
+    if (!package.empty()) all.push_back(package);
+  for (const Deployment::Release& release : deployment.history) all.push_back(release.package);
+  for (const auto& [node, package] : deployment.canaries) all.push_back(package);
+  if (!deployment.before) return all;
+  for (const auto& [node, package] : deployment.before->canaries) all.push_back(package);
+  return all;
+}
+
 std::vector<std::string> needed_packages(const DeploymentTable& table) {
   std::vector<std::string> all = table.skipped_packages();
-  for (const Deployment& deployment : table.deployments) {
-    for (const std::string& package : {deployment.package, deployment.rollout.package})
-      if (!package.empty()) all.push_back(package);
-    for (const Deployment::Release& release : deployment.history) all.push_back(release.package);
-    for (const auto& [node, package] : deployment.canaries) all.push_back(package);
-    if (!deployment.before) continue;
-    for (const auto& [node, package] : deployment.before->canaries) all.push_back(package);
-  }
+  for (const Deployment& deployment : table.deployments)
+    for (std::string& package : packages_of(deployment)) all.push_back(std::move(package));
   return all;
 }
 

@@ -11,6 +11,8 @@
 
 namespace p2p {
 
+/// Its current version, those that a rollback can return to, and its canaries.
+[[nodiscard]] std::vector<std::string> packages_of(const Deployment& deployment);
 /// The packages that nodes may need, also if they join later or a deployment is rolled back.
 [[nodiscard]] std::vector<std::string> needed_packages(const DeploymentTable& table);
 /// The services that are to run somewhere. One whose first rollout is under way is not expected yet.

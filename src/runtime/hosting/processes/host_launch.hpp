@@ -10,6 +10,7 @@
 #include "base/secrets/random.hpp"
 #include "framework/service_settings.hpp"
 #include "host/host_instance.hpp"
+#include "hosting/environments/environment_holds.hpp"
 #include "hosting/folder/service_source.hpp"
 #include "hosting/hosting_result.hpp"
 
@@ -29,6 +30,7 @@ struct HostPaths {
   LeftoverProcesses* leftovers = nullptr;
   std::shared_ptr<ProgramPorts> ports{};
   std::shared_ptr<StoppingUnits> stopping_units = std::make_shared<StoppingUnits>();
+  std::shared_ptr<EnvironmentHolds> environment_holds = std::make_shared<EnvironmentHolds>();
   Value node = Value::object();  ///< role and port of the node, for its services
 
   [[nodiscard]] std::string path() const {

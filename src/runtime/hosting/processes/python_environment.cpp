@@ -84,16 +84,13 @@ install() {
 constexpr std::string_view make_script = R"script(cd "$1" || exit; shift
 reuse "${folder%/*}"/* || install "$@")script";
 
-/// Further arguments: IN_PLACE DAYS and those for pip. The unit's files are deleted with it, so an environment that refers to
+/// Further arguments: IN_PLACE and those for pip. The unit's files are deleted with it, so an environment that refers to
 /// them (`-e .`) gets a copy of its own.
 constexpr std::string_view account_script =
-    R"script(folder=$HOME/$folder latest=$HOME/$latest in_place=$1 days=$2; shift 2
+    R"script(folder=$HOME/$folder latest=$HOME/$latest in_place=$1; shift
 unset NETRC SSH_AUTH_SOCK XDG_CONFIG_HOME XDG_CACHE_HOME
 mkdir -p "$HOME/venv" && exec 9>"$HOME/venv/lock" && flock 9 || exit
 reuse "$HOME"/venv/*/env && exit
-for old in "$HOME"/venv/*/env; do
-  [ -n "$(find "$old/complete" -mtime "-$days" 2>/dev/null)" ] || rm -rf "${old%/env}"
-done
 rm -rf "${folder%/env}" && mkdir -p "$folder" || exit
 if [ "$in_place" = yes ]; then cp -a . "${folder%/env}/source" && cd "${folder%/env}/source" || exit; fi
 install "$@")script";
@@ -180,13 +177,14 @@ PythonEnvironment named_environment(const EnvironmentInputs& inputs, const std::
   add_file(exact.add(inputs.requirements).add({"\0", 1}), inputs.interpreter);
   lasting.add(inputs.requirements).add({"\0", 1}).add(inputs.program).add({"\0", 1});
   for (const fs::path& wheel : wheels_in(inputs.service)) add_wheel({&exact, &lasting}, wheel);
-  const auto path_of = [&](Sha256& digest) {
+  const auto name_of = [&](Sha256& digest) {
     const Digest key = digest.add(inputs.pip.for_environment).finish();
-    return root + '/' + hex(as_text(key)).substr(0, 32) + suffix;
+    return hex(as_text(key)).substr(0, 32);
   };
   PythonEnvironment made;
-  made.folder = path_of(exact);
-  made.latest = path_of(lasting);
+  made.names = {name_of(exact), name_of(lasting)};
+  made.folder = root + '/' + made.names.front() + suffix;
+  made.latest = root + '/' + made.names.back() + suffix;
   made.variables = inputs.pip.variables;
   return made;
 }
@@ -206,8 +204,8 @@ void add_script(Arguments& command, std::string_view script, const PythonEnviron
 bool PythonEnvironment::ready() const {
   std::error_code error;
   const std::string marker = folder + std::string(complete_marker);
+  fs::last_write_time(marker, fs::file_time_type::clock::now(), error);  // first: see environment_sweep.cpp
   if (!fs::exists(marker, error) || !fs::exists(python(), error)) return false;
-  fs::last_write_time(marker, fs::file_time_type::clock::now(), error);
   if (fs::equivalent(folder, latest, error)) return true;
   // Release 1.4.0 has built it, or an earlier interpreter has returned. The environment works without the link.
   fs::remove(latest, error);
@@ -241,10 +239,9 @@ std::optional<PythonEnvironment> account_environment_for(std::string_view requir
   PythonEnvironment made = named_environment(all, "venv", "/env");
   made.may_be_reused = true;
   const bool is_in_place = !inputs.for_service.empty() || (python.contains('/') && !python.starts_with('/'));
-  const auto days = std::chrono::floor<std::chrono::days>(PythonEnvironment::unused_for).count();
   Arguments& command = made.commands.emplace_back();
   add_script(command, account_script, made, all, python);
-  command.insert(command.end(), {is_in_place ? "yes" : "no", std::to_string(days)});
+  command.emplace_back(is_in_place ? "yes" : "no");
   add_pip_arguments(command, directory);
   return made;
 }
@@ -262,17 +259,6 @@ std::vector<std::string> variables_for_pip(const std::map<std::string, std::stri
   if (!node.contains("HOME"))  // services of systemd may lack it; Python finds the folder in the same way
     if (const std::string home = home_of_user(); !home.empty()) variables.push_back("HOME=" + home);
   return variables;
-}
-
-void remove_unused_environments(const std::string& root, fs::file_time_type now) {
-  std::error_code error;
-  for (fs::directory_iterator it(root, error), end; !error && it != end; it.increment(error)) {
-    std::error_code ignored;
-    const auto used = fs::last_write_time(it->path() / complete_marker.substr(1), ignored);
-    const bool unfinished = static_cast<bool>(ignored);
-    const auto since = unfinished ? fs::last_write_time(it->path(), ignored) : used;
-    if (now - since > PythonEnvironment::unused_for) fs::remove_all(it->path(), ignored);
-  }
 }
 
 }  // namespace p2p

@@ -23,18 +23,17 @@ namespace p2p {
 struct PythonEnvironment {
   static constexpr std::chrono::minutes setup_timeout{
       10};  ///< time limit for creating it, or for waiting while another node does
-  static constexpr std::chrono::hours unused_for{
-      365 * 24};  ///< it is removed when no service has used it for this time
 
   std::string folder;
   std::string
       latest;  ///< a link to the last environment for these requirements, whatever the interpreter's file was
+  std::vector<std::string> names;   ///< of `folder` and `latest` in the folder of all environments
   bool may_be_reused = false;       ///< the commands may find that nothing has to be installed
   std::vector<Arguments> commands;  ///< the commands that create it
   std::set<std::string> variables;  ///< of the node's environment, besides those that pip always gets
 
   [[nodiscard]] std::string python() const { return folder + "/bin/python"; }
-  /// Whether it is complete and has its interpreter. Also records that it is in use.
+  /// Whether it is complete and has its interpreter. Also keeps a sweep from removing it just now.
   [[nodiscard]] bool ready() const;
 };
 
@@ -57,8 +56,5 @@ struct PythonEnvironment {
 /// variables that requirements.txt names. `node`: the node's environment.
 [[nodiscard]] std::vector<std::string> variables_for_pip(
     const std::map<std::string, std::string, std::less<>>& node, const std::set<std::string>& named);
-
-/// Removes environments that were not used for `unused_for`.
-void remove_unused_environments(const std::string& root, std::filesystem::file_time_type now);
 
 }  // namespace p2p

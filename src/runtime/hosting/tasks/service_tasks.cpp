@@ -74,6 +74,7 @@ struct ServiceTasks::Start {
   TaskSource source{};
   std::string warning{};
   TaskPlan plan{};
+  std::shared_ptr<const void> environment_hold{};
   TaskOrder order{};
 
   void finish(const Result<void>& result) {
@@ -219,6 +220,9 @@ void ServiceTasks::on_planned(const StartPtr& start) {
                   .limits = process.limits,
                   .channel = std::move(start->request.channel),
                   .number = start->request.number};
+  if (plan.environment)
+    start->environment_hold =
+        settings_.hosts.environment_holds->add({start->source.service, plan.environment->names});
   if (plan.needs_pip) return install_packages(start);
   run(start);
 }
