@@ -125,6 +125,21 @@ class UnusedEnvironments(ClusterCase):
         until(lambda: all(path.name == "lock" or path.suffix == ".json" for path in self.venv.iterdir()),
               lambda: f"{list(self.venv.iterdir())}\n{self.logs()}", 120)
 
+    def test_that_of_a_failed_release_command_lasts_as_long_as_the_command(self):
+        folder, flag = self.write(self.folders.path / "shop", 1), self.folders.path / "started"
+        command = f"touch {flag}; while [ -e {flag} ]; do sleep 0.2; done; python3 -c 'import word; exit(40 + word.WORD)'"
+        (folder / "service.toml").write_text(f'[program]\nrun = ["sleep", "999"]\nrelease = ["sh", "-c", "{command}"]\n')
+        other = self.write(self.folders.path / "c1" / "other", 2)
+        deploy = self.launch("deploy", folder, "--yes")
+        self.addCleanup(deploy.kill)
+        until(flag.exists, self.logs, 180)
+        self.c1.wait_call("other/ask", wanted=2, seconds=180)
+        shutil.rmtree(other)
+        self.wait_versions(1)
+        flag.unlink()
+        self.assertRegex(deploy.communicate(timeout=60)[0], r"(status|code) 41")
+        self.wait_versions()
+
     def test_environments_of_release_1_4_stay_while_a_version_of_that_time_is_kept(self):
         self.deploy(1)
         self.deploy(2)

@@ -52,7 +52,7 @@ slow(110 network.program_failures)
 slow(130 network.unhealthy_restarts)
 slow(300 network.release)
 slow(60 api.python_update)
-slow(330 api.unused_environments)
+slow(360 api.unused_environments)
 slow(30 network.recovered_programs)
 slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads
   guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)
