@@ -10,6 +10,7 @@ from testbed.systemd.machines import MachinesTest, wait_for
 GUIDE = (images.ROOT / "docs/guide/endpoints.md").read_text()
 BLOCKS = dict(re.findall(r"(?s)```(\w+)\n(.*?)```", GUIDE))
 FILES = "/var/lib/p2p_admin-endpoints"
+RUNS = "/run/p2p-admin-nginx.runs"
 FAILED = "systemctl is-failed p2p-admin-nginx.service"
 REPORTED = "p2p_admin status -o json | grep 'nginx could not be reloaded'"
 # Sends its body four seconds after the new version is listed, which is long after the old one's `linger`.
@@ -60,6 +61,8 @@ class Endpoints(MachinesTest):
         ctl.run("touch /root/shop/new; p2p_admin deploy /root/shop --healthy-for 0s")
         wait_for("the new version", lambda: ctl.succeeds(both.format("new")))
         self.assertFalse(ctl.succeeds(FAILED))
+        self.survive_a_crash(ctl)
+        self.pause_only_among_frequent_reloads(ctl)
         self.survive_a_slow_upload(ctl)
         self.report_a_refused_reload(ctl)
 
@@ -75,6 +78,25 @@ class Endpoints(MachinesTest):
         ctl.run(f"echo 'access_log /root/log;' >>{FILES}/nginx.conf; touch {FILES}/.reload-nginx")
         wait_for("a refusal of other directives", lambda: ctl.succeeds(FAILED))
         self.assertNotIn("access_log", ctl.read("/etc/nginx/conf.d/p2p-admin.conf"))
+
+    def survive_a_crash(self, ctl):
+        """The successor has only the version's own files, and those of the crashed unit are deleted."""
+        pid = int(ctl.run("pgrep -nf 'http[.]server'").out)
+        ctl.run(f"install -m 644 /dev/null /proc/{pid}/cwd/scribble && curl -f 127.0.0.1:8080/scribble && kill -9 {pid}")
+        wait_for("a successor", lambda: ctl.succeeds("curl -f 127.0.0.1:8080/new"))
+        self.assertIn(" 404 ", ctl.run("curl -i 127.0.0.1:8080/scribble").out)
+        wait_for("the old files to be deleted", lambda: not ctl.succeeds("ls /var/cache/p2p_admin-services/*/*/scribble"))
+
+    def pause_only_among_frequent_reloads(self, ctl):
+        """The count is dated ahead, so that it cannot expire on a slow machine."""
+        def pauses():
+            return "sleep 0.5" in ctl.run("sh -x /usr/lib/p2p_admin/reload-nginx").err
+        ctl.run("systemctl stop p2p-admin-nginx.path && systemctl start p2p-admin-nginx")
+        ctl.put(RUNS, "999999999 4\n")
+        self.assertEqual([pauses(), pauses(), pauses()], [False, False, True])
+        ctl.put(RUNS, "0 100\n")
+        self.assertFalse(pauses(), "those runs were long ago")
+        ctl.run("systemctl start p2p-admin-nginx.path")
 
     def survive_a_slow_upload(self, ctl):
         """nginx passes a request on when it has the whole body. The guide's program responds to any POST with 501."""
