@@ -154,10 +154,16 @@ Outcome<Answer> start_unit(const Request& request) {
   return std::unexpected("the unit ended at once; see: journalctl -u " + names_of(request).unit);
 }
 
+/// systemd forgets a unit only when it has no processes.
+bool is_forgotten(const std::filesystem::path& unit) {
+  return ::access((units_folder / unit).c_str(), F_OK) != 0 && errno == ENOENT;
+}
+
 /// `systemctl stop` would wait for a node that is stopping, which may be waiting for this answer.
 Outcome<Answer> stop_unit(const Request& request) {
   const std::string unit = names_of(request).unit;
   for (int attempt = 0; attempt < stop_attempts; ++attempt) {
+    if (is_forgotten(unit)) return Answer{};
     (void)run_tool({"systemctl", "kill", "--signal=KILL", unit});  // fails if the unit has ended
     Outcome<Answer> answer = show_unit(request);
     if (!answer || (answer->pid == 0 && answer->cgroup.empty())) return answer;
@@ -229,8 +235,8 @@ void remove_unused_folders() {
   std::error_code error;
   for (std::filesystem::directory_iterator entry(cache_root, error), end; !error && entry != end;
        entry.increment(error)) {
-    const std::filesystem::path unit = units_folder / entry->path().filename();
-    if (unit.extension() != ".service" || ::access(unit.c_str(), F_OK) == 0 || errno != ENOENT) continue;
+    const std::filesystem::path unit = entry->path().filename();
+    if (unit.extension() != ".service" || !is_forgotten(unit)) continue;
     if (auto removed = run_tool({"rm", "-rf", "--one-file-system", entry->path()}); !removed)
       (void)std::fputs(encode_answer(std::unexpected(removed.error())).c_str(), stderr);
   }

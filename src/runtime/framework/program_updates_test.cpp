@@ -261,6 +261,23 @@ TEST(ProgramUpdates, the_last_good_version_is_tried_every_30_seconds_until_its_d
   EXPECT_EQ(play.node.update("shop"), "it answers 500");
 }
 
+TEST(ProgramUpdates, a_crashed_program_is_started_at_once_unless_it_keeps_crashing) {
+  ProgramPlay play;
+  const auto restarts_at_once = [&] {
+    const auto before = play.slot()->restarts;
+    play.crash();
+    play.node.executor.advance(milliseconds(0));
+    return play.slot()->restarts > before;
+  };
+  play.offer("good", true);
+  play.wait(std::chrono::seconds(4));  // a start takes up to 3 s
+  EXPECT_TRUE(restarts_at_once()) << "its first crash";
+  play.wait(std::chrono::seconds(4));
+  EXPECT_FALSE(restarts_at_once());
+  play.wait(std::chrono::seconds(20));
+  EXPECT_TRUE(restarts_at_once()) << "after a steady run";
+}
+
 /// Until the new version has replaced the old one, which then lingers.
 void wait_for_switch(ProgramPlay& play) {
   const std::uint16_t before = play.world.listed();

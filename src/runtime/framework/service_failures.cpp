@@ -13,7 +13,6 @@ namespace {
 constexpr Backoff transient_retries{std::chrono::seconds(1), std::chrono::seconds(60)};
 constexpr Backoff restart_pauses{std::chrono::seconds(1), std::chrono::seconds(30)};
 constexpr std::chrono::seconds slow_retry_pause{30};
-constexpr std::chrono::milliseconds quick_restart_pause{100};
 /// A new version that has run out of time may also take all of `timeouts.stop` to end. Its rollback gets here first.
 constexpr std::chrono::seconds pause_for_rollback{15};
 /// A program that has run this long is not in a crash loop.
@@ -82,17 +81,19 @@ void ServiceFailures::schedule_restart(ServiceSlot& at, FailureReason reason) {
   at.held_generation.reset();
   const auto max_failures = static_cast<std::size_t>(at.restart_policy.max_failures);
   count_failure(at);
-  const auto quick = reason.step == "run" && max_failures > 1 ? quick_restart(at) : std::nullopt;
-  if (!quick && (at.has_given_up || at.failures.size() >= max_failures) &&
+  const bool is_immediate = reason.step == "run" && max_failures > 1 && restarts_at_once(at);
+  if (!is_immediate && (at.has_given_up || at.failures.size() >= max_failures) &&
       !names_transient_error(reason.message)) {
     at.has_given_up = true;
     return reject(at, std::move(reason));
   }
-  auto pause = quick.value_or(restart_pauses.pause(at.failures.size() - 1));
+  std::chrono::seconds pause{0};
+  if (!is_immediate) pause = restart_pauses.pause(at.failures.size() - 1);
   if (at.program_start && !at.program_start->limit.has_run && pause < pause_for_rollback)
     pause = pause_for_rollback;
-  log_.error("Hosting", "{}: {}", at.service,
-             with_remark(at, reason.text(), fmt::format("; retrying in {:g} s", seconds(pause))));
+  const std::string remark =
+      pause.count() == 0 ? "; retrying now" : fmt::format("; retrying in {} s", pause.count());
+  log_.error("Hosting", "{}: {}", at.service, with_remark(at, reason.text(), remark));
   at.reason = std::move(reason);
   schedule_retry(at, pause);
   publisher_.publish(at, ServiceStatus::error);
@@ -111,14 +112,12 @@ void ServiceFailures::count_failure(ServiceSlot& at) {
   at.failures.push_back(now);
 }
 
-/// The pause for a crashed program that is not in a crash loop:
-///   1. A program crashes for the first time, or after a steady run. It restarts almost at once.
-///   2. It crashes again soon afterwards. The result is empty, and the usual backoff applies.
-std::optional<std::chrono::milliseconds> ServiceFailures::quick_restart(const ServiceSlot& at) const {
-  if (at.is_program &&
-      (at.failures.size() == 1 || executor_.clock().now() - at.running_since >= steady_run_time))
-    return quick_restart_pause;
-  return std::nullopt;
+/// Whether this is a crashed program that is not in a crash loop:
+///   1. A program crashes for the first time, or after a steady run. It restarts at once.
+///   2. It crashes again soon afterwards. The usual backoff applies.
+bool ServiceFailures::restarts_at_once(const ServiceSlot& at) const {
+  const bool is_first = at.restart_policy.counts_failures && at.failures.size() == 1;
+  return at.is_program && (is_first || executor_.clock().now() - at.running_since >= steady_run_time);
 }
 
 void ServiceFailures::give_up(ServiceSlot& at, std::string message) {

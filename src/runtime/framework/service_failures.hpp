@@ -49,7 +49,7 @@ class ServiceFailures {
   void log_rejection(const ServiceSlot& at, const FailureReason& reason);
   void mark_failed(ServiceSlot& at, FailureReason reason, bool is_transient);
   void count_failure(ServiceSlot& at);
-  [[nodiscard]] std::optional<std::chrono::milliseconds> quick_restart(const ServiceSlot& at) const;
+  [[nodiscard]] bool restarts_at_once(const ServiceSlot& at) const;
   [[nodiscard]] bool is_always_retried(const ServiceSlot& at) const;
   [[nodiscard]] std::string final_failure_text(const ServiceSlot& at) const;
   void update_slow_retry(ServiceSlot& at);
