@@ -21,7 +21,8 @@ from testbed.systemd.proxied import Requests
 
 URL = "http://127.0.0.1/shop/"
 FIRST, UPDATE, REPLACED = "first deployment, s", "rolling update, s", "rolling update until the old copies have ended, s"
-KILL, TUNED_KILL = "serving again after kill -9, s", "the same with Nomad's restart delay set to 0, s"
+KILL, TUNED_KILL = "serving again after kill -9, s", "serving again after kill -9, without a restart delay, s"
+STEADY_SECONDS = 11   # a program that crashes again sooner is in a crash loop, and its restart is delayed
 MEMORY = "PSS of a worker's own processes for three programs, MiB"
 
 
@@ -97,17 +98,21 @@ class Trial:
         """Each copy once, until its successor responds through nginx."""
         with Requests(self.side.ctl, URL) as requests:
             for copy in self.serving(requests):
+                time.sleep(1)   # the previous reload of nginx ends
                 known = {(each["host"], each["pid"]) for each in requests.responses}
                 worker, = (each for each in self.side.workers if each.address == copy["host"])
                 killed = float(worker.run(f"kill -9 {copy['pid']} && echo $EPOCHREALTIME").out)
                 new = wait_for("a restart", lambda: [r for r in requests.responses if (r["host"], r["pid"]) not in known])
                 self.values[row].append(new[0]["time"] - killed)
 
-    def tuned_kill(self) -> None:
+    def remove_restart_delay(self) -> None:
         if isinstance(self.side, Nomad):
-            self.side.restart = 'restart { delay = "0s" }'
+            self.side.restart = 'restart {\n delay = "0s"\n attempts = 100\n}'
             self.side.ctl.run(self.side.prepare())
-            self.kill(TUNED_KILL)
+
+    def tuned_kill(self) -> None:
+        time.sleep(STEADY_SECONDS)
+        self.kill(TUNED_KILL)
 
     def drain(self) -> None:
         worker, _ = self.copies().values()
@@ -150,7 +155,7 @@ def report(trials: list[Trial]) -> dict[str, Any]:
             if isinstance(trial.side, Ours):
                 failed[work] = bad
         for row, values in trial.values.items():
-            spread = f" ({min(values):.1f}-{max(values):.1f})" if len(values) > 1 else ""
+            spread = f" ({min(values):.3g}-{max(values):.3g})" if len(values) > 1 else ""
             rows[row][trial.side.name] = f"{statistics.median(values):.3g}{spread}"
     print(f"  {'median (range)':<58}" + "".join(f"{trial.side.name:>20}" for trial in trials))
     for row, cells in rows.items():
@@ -158,21 +163,29 @@ def report(trials: list[Trial]) -> dict[str, Any]:
     goals = [goal(f"failed requests in {work}", count, 0) for work, count in failed.items()]
     if len(trials) == 2:
         nomad, ours = trials
-        for row, bound in (FIRST, 1), (UPDATE, 1), (KILL, 1 / 5), (MEMORY, 1 / 8):
+        for row, bound in (FIRST, 1), (UPDATE, 1), (KILL, 1 / 5), (TUNED_KILL, 1), (MEMORY, 1 / 8):
+            if row not in rows:
+                continue
             ratio = statistics.median(a / b for a, b in zip(ours.values[row], nomad.values[row]))
             goals.append(goal(f"{row.rpartition(',')[0]}, relative to Nomad", ratio, bound, "x"))
     return {"case": "programs", "rows": [{"what": row, **cells} for row, cells in rows.items()], "goals": goals}
 
 
 def program_tables(place: Path, full: bool) -> list[dict[str, Any]]:
-    sides = chosen_rows({"nomad": Nomad, "p2p_admin": Ours})   # Nomad's machines are off when our memory is read
+    chosen = chosen_rows({"nomad": Nomad, "p2p_admin": Ours, "kill": None})   # Nomad's machines are off when our memory is read
+    only_kills = chosen == [None]
+    sides = [Nomad, Ours] if only_kills else [side for side in chosen if side]
     if images.obstacle() or Nomad in sides and not shutil.which("micromamba"):
         print(f"\nprograms: skipped, {images.obstacle() or 'needs micromamba, or P2P_BENCH_ROWS=p2p_admin'}")
         return []
     waits = Waits(healthy=10, linger=5, deadline=30) if full else Waits(healthy=4, linger=2, deadline=15)
     print(f"\nprograms: two copies behind nginx, healthy for {waits.healthy} s, lingering for {waits.linger} s", flush=True)
-    steps: list[Callable[[Trial], None]] = [Trial.first_deployment, Trial.update] * (5 if full else 3)
-    steps += [Trial.bad_update, Trial.changed_secret, Trial.kill, Trial.tuned_kill, Trial.drain, Trial.upgrade, Trial.memory]
+    turns = 5 if full else 3
+    kills: list[Callable[[Trial], None]] = [Trial.remove_restart_delay, *[Trial.tuned_kill] * turns]
+    steps: list[Callable[[Trial], None]] = [Trial.first_deployment, Trial.update] * turns
+    steps += [Trial.bad_update, Trial.changed_secret, Trial.kill, *kills, Trial.drain, Trial.upgrade, Trial.memory]
+    if only_kills:
+        steps = [Trial.first_deployment, *kills]
     with contextlib.ExitStack() as stack:
         trials = [Trial(side(waits, stack.enter_context(contextlib.closing(Machines())))) for side in sides]
         for step in steps:
