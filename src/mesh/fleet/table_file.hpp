@@ -133,6 +133,7 @@ class TableFile final : public TableStore {
     changed_ = changed;
     const Result<Secret> document = state_.read(file_);
     if (!document) return fail(document.error());
+    if (!document_.empty() && document->reveal() == document_) return false;  // this node's own write
     Result<Copy> found = read(document->reveal(), true);
     if (!found)
       return fail(Errc::unavailable, (state_.path() / file_).native() + ": " + found.error().message());
