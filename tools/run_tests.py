@@ -28,7 +28,7 @@ from typing import NamedTuple
 from skipped_tests import reasons_in
 
 MOST_REPEATED = 10
-LONGEST_REASON = 160
+LONGEST_REASON = 400
 LONGEST_OUTPUT = 1 << 30   # by default ctest keeps 300 KiB, which could leave out a report
 NEVER_REPEATED_LABELS = "^(unit|simulation)$"
 # A sanitizer's report, or the line of tests/testbed/crashes.py.

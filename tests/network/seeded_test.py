@@ -15,6 +15,7 @@ import collections
 import concurrent.futures
 import json
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -40,15 +41,22 @@ def seeds_in(text: str) -> list[int]:
     return seeds
 
 
-def run(seed: int, logs: pathlib.Path | None) -> tuple[bool, collections.Counter[str]]:
-    """Whether it has passed, and how often it saw each situation."""
+def cause_in(output: str, status: int) -> str:
+    """The first broken promise. A seed that could not report, or whose node has crashed, ends with the cause."""
+    if broken := re.search(r"(?m)^seed \d+: BROKEN (.*(?:\n    .*)*)", output):
+        return " ".join(broken[1].split())
+    return f"exit status {status}: " + output.strip().rpartition("\n")[2]
+
+
+def run(seed: int, logs: pathlib.Path | None) -> tuple[str | None, collections.Counter[str]]:
+    """Why it has failed, if it has, and how often it saw each situation."""
     keep = [str(logs.resolve() / str(seed))] if logs else []
     ran = subprocess.run([*ISOLATED, sys.executable, "-Bum", "testbed.seeded.scenario", str(seed), *keep], cwd=TESTS, text=True,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True, check=False)
     before, _, rest = ran.stdout.partition(SEEN_PREFIX)
     counts, _, after = rest.partition("\n")
     print(f"{before}{after}seed {seed}: {'FAILED' if ran.returncode else 'ok'}", flush=True)
-    return ran.returncode == 0, collections.Counter(json.loads(counts or "{}"))
+    return cause_in(before + after, ran.returncode) if ran.returncode else None, collections.Counter(json.loads(counts or "{}"))
 
 
 def print_situations(counts: list[collections.Counter[str]]) -> None:
@@ -75,14 +83,17 @@ def main() -> int:
     seeds = [seed for some in args.seeds for seed in some] or list(FIXED_SEEDS)
     with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
         results = list(pool.map(lambda seed: run(seed, args.logs), seeds))
-    failed = [seed for seed, (has_passed, _) in zip(seeds, results) if not has_passed]
+    failed = {seed: cause for seed, (cause, _) in zip(seeds, results) if cause}
     print_situations(counts := [seen for _, seen in results])
     missing = [each.value for each in required(args.seeds) if not any(each.name in seen for seen in counts)]
     print(f"{len(seeds) - len(failed)} of {len(seeds)} seeds passed")
     if failed:
         print("to repeat the others: tests/run.py", sys.argv[0], *failed)
+    # tools/run_tests.py records the last of these lines. A failed seed may be why a situation is missing.
     if missing:
-        print("FAILED, because these situations never occurred:", "; ".join(missing))
+        print("FAIL: these situations never occurred:", "; ".join(missing))
+    for seed, cause in failed.items():
+        print(f"FAIL: seed {seed}: {cause}")
     return 1 if failed or missing else 0
 
 

@@ -119,8 +119,8 @@ def main() -> int:
     with scenario.world.net:  # fails if a node has crashed
         try:
             scenario.run()
-        except (Exception, KeyboardInterrupt):
-            scenario.ledger.require(False, "the scenario runs to its end", traceback.format_exc())
+        except (Exception, KeyboardInterrupt) as error:
+            scenario.ledger.require(False, "the scenario runs to its end", f"{error!r}\n{traceback.format_exc()}")
         scenario.is_over.set()
         for step in scenario.steps:
             step.cancel()
