@@ -2,11 +2,13 @@
 
 * A change that no surviving coordinator had requires a warning from the restore or `recover` that lost it.
 * A change that one of them had may only give way to a later one. It must then be in superseded/, and `status` must say so.
+* A variable that they had only on trial may be undone. `status` must then say that a machine keeps a lost change.
 
 A workload puts a mark into each value, by which the test finds the change in a state directory, whatever the file's format."""
 
 import contextlib
 import dataclasses
+import json
 import pathlib
 import re
 from collections.abc import Iterable
@@ -32,12 +34,21 @@ def marks_on(host: Host) -> set[str]:
     return marks_in(host.state / f"{name}.json" for name in tables) | set(saved_values(host.state).get("list", ()))
 
 
+def marks_on_trial(hosts: list[Host]) -> set[str]:
+    """Those of variables that these coordinators were still trying, and that none of them has stored."""
+    files = [host.state / "vars.json" for host in hosts]
+    tables = [json.loads(json.loads(file.read_text())["table"]) for file in files if file.exists()]
+    tried, stored = (set(MARK.findall(json.dumps([table[part] for table in tables]))) for part in ("changes", "vars"))
+    return tried - stored
+
+
 @dataclasses.dataclass
 class Recovery:
     kind: str
     at_risk: Span  # the changes of this time
     on_survivors: set[str]  # the marks on the standby, or on the coordinator that recovers
     in_backup: set[str] = dataclasses.field(default_factory=set)
+    on_trial: set[str] = dataclasses.field(default_factory=set)
     apart: Span | None = None  # while the restored writer ran without its standby
     printed: str = ""  # by the command, if there was one
     status: set[str] = dataclasses.field(default_factory=set)  # all lines since
@@ -49,6 +60,15 @@ class Recovery:
     @property
     def only_on_standby(self) -> set[str]:
         return self.on_survivors - self.in_backup if self.kind == "restore" else set()
+
+    def may_lose(self, mark: str | None) -> bool:
+        """A copy of a variable on trial does not preserve it:
+
+        1. A coordinator stops while the value is on trial.
+        2. The others store the value, and then a newer one, which the machines save.
+        3. That coordinator recovers alone and resumes the trial. The machines keep the newer value, so it is undone."""
+        is_reported = any("has lost a change of the variable" in line for line in self.status)
+        return mark not in self.copied or mark in self.on_trial and is_reported
 
     def has_warned(self) -> bool:
         status = "\n".join(self.status)
@@ -79,7 +99,7 @@ class Losses:
         return [each for each in self.recoveries if each.at_risk.overlaps(change)]
 
     def was_warned_of(self, change: Span, mark: str | None = None) -> bool:
-        return any(mark not in each.copied and each.has_warned() for each in self.endangering(change))
+        return any(each.may_lose(mark) and each.has_warned() for each in self.endangering(change))
 
     def is_reported(self, change: Span, mark: str) -> bool:
         """For a value that later changes replace, so that it may have been superseded."""

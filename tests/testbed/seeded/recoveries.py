@@ -9,7 +9,7 @@ from testbed.seeded.entries import EntryWorkload
 from testbed.seeded.faults import applied
 from testbed.seeded.host import Host
 from testbed.seeded.ledger import Span
-from testbed.seeded.losses import Recovery, marks_on
+from testbed.seeded.losses import Recovery, marks_on, marks_on_trial
 from testbed.seeded.situations import Seen
 from testbed.seeded.stage import Stage
 from testbed.seeded.world import pause, slowly
@@ -29,7 +29,8 @@ def go_back(stage: Stage, writer: Host, since_backup: Span, by_hand: bool) -> Re
     ledger.note(f"FAULT {writer.name} is restored: {printed or 'by hand'}")
     since_backup.close()
     on_standby = {mark for host in world.members("coordinator") if host is not writer for mark in marks_on(host)}
-    recovery = Recovery("restore", since_backup, on_standby, marks_on(writer), printed=printed)
+    on_trial = marks_on_trial(world.members("coordinator"))
+    recovery = Recovery("restore", since_backup, on_standby, marks_on(writer), on_trial, printed=printed)
     world.losses.recoveries.append(recovery)
     ledger.saw(Seen.BY_HAND if by_hand else Seen.BY_COMMAND, before - recovery.in_backup)
     writer.boot()
@@ -79,7 +80,9 @@ def recover(stage: Stage, chance: Random, outdated: bool = False) -> None:
             if host is not survivor:
                 world.removed.add(host.name)
                 host.switch_off(signal.SIGKILL)
-    world.losses.recoveries.append(recovery := Recovery("recover", Span(0), marks_on(survivor)))
+    recovery = Recovery("recover", Span(0), marks_on(survivor), on_trial=marks_on_trial([survivor]))
+    ledger.note(f"on trial on {survivor.name}: {sorted(recovery.on_trial)}")
+    world.losses.recoveries.append(recovery)
     recovery.at_risk.close()
     pause(lambda: world.is_missed(writer), 15)
     stage.phase(1)
