@@ -5,6 +5,7 @@ import signal
 import unittest
 
 from testbed.network.apply_kit import REMAINS, ApplyCase
+from testbed.network.recorded_changes import loads_recorded
 from testbed.wire import until
 
 SECRET = "hunter2-Zq81-never-shown"
@@ -42,6 +43,9 @@ class LabelledVariables(ApplyCase):
         until(lambda: self.ran_apply(GOOD, "--yes").returncode == 0, self.hub.text, 60)
 
     def crash(self):
+        web1 = self.net["web1"]
+        loads = loads_recorded(web1, "db")
+        self.addCleanup(until, lambda: loads_recorded(web1, "db") > loads, web1.text, 60)  # or a later case sees a change
         pid = int(self.started.read_text().split()[0])
         self.started.unlink()
         os.kill(pid, signal.SIGKILL)

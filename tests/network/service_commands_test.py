@@ -9,6 +9,7 @@ import p2p_client as p2p
 from testbed.files import find
 from testbed.network.apply_kit import ApplyCase
 from testbed.network.machines import NetworkCase, cluster, network_of
+from testbed.network.recorded_changes import loads_recorded
 from testbed.wire import until
 
 SECRET = "correct-horse-battery"
@@ -98,8 +99,11 @@ class ServiceCommands(ApplyCase):
         self.hub.run("run", "--in", "till", "--", 'touch "$DATA_DIR/broken"')
         self.hub.ran("service", "restart", "till", "--node", "web1", "--yes")
         until(lambda: self.hub.run("run", "--in", "till", "--", "echo here") == "web2 | here\n", "web2 is chosen")
+        web1 = self.net["web1"]
+        loads = loads_recorded(web1, "till")
         self.hub.run("run", "--in", "till", "--node", "web1", "--", 'rm "$DATA_DIR/broken"')
         self.assertEqual(self.marked("broken", "till"), [])
+        until(lambda: loads_recorded(web1, "till") > loads, web1.text, 60)  # or a later case sees a change
 
     def test_a_service_that_was_installed_by_hand_is_found(self):
         self.net["web2"].serve("manual", {"service.toml": '[program]\nrun = ["sleep", "600"]\nenv = { MODE = "manual" }\n'})
