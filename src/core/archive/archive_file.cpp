@@ -13,15 +13,40 @@
 
 namespace p2p {
 
-std::uint64_t ArchiveFile::size() const {
-  if (bytes_) return bytes_->size();
-  struct stat facts{};
-  return ::fstat(file_->get(), &facts) == 0 ? static_cast<std::uint64_t>(facts.st_size) : 0;
+ArchiveFile::ArchiveFile(std::string bytes) {
+  state_->size = bytes.size();
+  state_->reader = [bytes = std::move(bytes)](std::uint64_t offset, std::size_t max_bytes) {
+    return bytes.substr(offset, max_bytes);
+  };
+}
+
+ArchiveFile::ArchiveFile(UniqueFd file) {
+  if (struct stat facts{}; ::fstat(file.get(), &facts) == 0)
+    state_->size = static_cast<std::uint64_t>(facts.st_size);
+  state_->reader = [file = std::make_shared<const UniqueFd>(std::move(file))](std::uint64_t offset,
+                                                                              std::size_t max_bytes) {
+    return read_at(file->get(), offset, max_bytes, "package");
+  };
+}
+
+ArchiveFile::ArchiveFile(std::uint64_t size, Reader reader) {
+  state_->size = size;
+  state_->reader = std::move(reader);
 }
 
 Result<std::string> ArchiveFile::read(std::uint64_t offset, std::size_t max_bytes) const {
-  if (file_) return read_at(file_->get(), offset, max_bytes, "package");
-  return bytes_->substr(std::min(offset, size()), max_bytes);
+  if (offset >= size()) return std::string();
+  return state_->reader(offset, std::min<std::uint64_t>(max_bytes, size() - offset));
+}
+
+std::shared_ptr<const PackageListing> ArchiveFile::known_listing() const {
+  const std::scoped_lock lock(state_->mutex);
+  return state_->listing;
+}
+
+void ArchiveFile::remember(std::shared_ptr<const PackageListing> listing) const {
+  const std::scoped_lock lock(state_->mutex);
+  state_->listing = std::move(listing);
 }
 
 Result<std::string> sha256_of_file(int file, std::uint64_t size, std::string_view path) {

@@ -1,10 +1,13 @@
-// ArchiveFile: the bytes of an archive, read in pieces from an open file or from memory. Copies share them.
+// ArchiveFile: the bytes of an archive, read in pieces from an open file, from memory or from a function. Copies share them,
+// and what has been found out about them, so the bytes must not change.
 //
 // Threads: any. The file's offset is not used.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "base/files/unique_fd.hpp"
@@ -12,19 +15,32 @@
 
 namespace p2p {
 
+struct PackageListing;
+
 class ArchiveFile {
  public:
-  ArchiveFile(std::string bytes = {})  // NOLINT(google-explicit-constructor)
-      : bytes_(std::make_shared<const std::string>(std::move(bytes))) {}
-  explicit ArchiveFile(UniqueFd file) : file_(std::make_shared<const UniqueFd>(std::move(file))) {}
+  using Reader = std::function<Result<std::string>(std::uint64_t offset, std::size_t max_bytes)>;
 
-  [[nodiscard]] std::uint64_t size() const;
+  ArchiveFile(std::string bytes = {});  // NOLINT(google-explicit-constructor)
+  explicit ArchiveFile(UniqueFd file);
+  ArchiveFile(std::uint64_t size, Reader reader);
+
+  [[nodiscard]] std::uint64_t size() const { return state_->size; }
   /// Fewer bytes at the end.
   [[nodiscard]] Result<std::string> read(std::uint64_t offset, std::size_t max_bytes) const;
 
+  /// Null until the archive has been listed (package_listing.hpp).
+  [[nodiscard]] std::shared_ptr<const PackageListing> known_listing() const;
+  void remember(std::shared_ptr<const PackageListing> listing) const;
+
  private:
-  std::shared_ptr<const std::string> bytes_;
-  std::shared_ptr<const UniqueFd> file_;
+  struct State {
+    std::uint64_t size = 0;
+    Reader reader;
+    std::mutex mutex;  // for `listing`
+    std::shared_ptr<const PackageListing> listing;
+  };
+  std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
 /// The SHA-256 of the first `size` bytes, not in hexadecimal. `path` is for errors.

@@ -47,6 +47,9 @@ std::vector<std::string> parts_of(std::string_view path) {
 
 /// After a mismatch only the last "**" takes one more part, so the time is not exponential in their number.
 bool fits(std::span<const std::string> rule, std::span<const std::string> path) {
+  // Most rules are ruled out by the name of the file.
+  if (!path.empty() && rule.back() != "**" && ::fnmatch(rule.back().c_str(), path.back().c_str(), 0) != 0)
+    return false;
   std::size_t at = 0, after_stars = 0, resume = 0;
   for (std::size_t part = 0; part < path.size();) {
     if (at < rule.size() && rule[at] == "**") {

@@ -241,6 +241,23 @@ Result<fs::path> replace_settings(const fs::path& folder, const std::string& fil
   return source;
 }
 
+/// Only a private folder is an entry of its archive, so that other folders keep the hash that they have always had.
+PackageEntry entry_of_folder(const fs::path& folder) {
+  struct stat facts{};
+  if (::stat(folder.c_str(), &facts) != 0 || (facts.st_mode & S_IROTH) != 0) return {};
+  return {.mode = package_mode(facts.st_mode)};
+}
+
+Result<void> hash_file(const UniqueFd& open_folder, const fs::path& folder, PackageEntry& entry) {
+  const UniqueFd file(
+      ::openat(open_folder.get(), entry.path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (const int error = errno; !file) return refused(folder / entry.path, "cannot be read: " + reason(error));
+  Result<std::string> digest = sha256_of_file(file.get(), entry.size, entry.path);
+  if (!digest) return fail(digest.error());
+  entry.content = *std::move(digest);
+  return {};
+}
+
 Result<Package> pack_entries(const fs::path& folder, const std::string& settings_file,
                              const PackageSink& sink, std::vector<PackageEntry>* entries) {
   std::error_code error;
@@ -252,9 +269,8 @@ Result<Package> pack_entries(const fs::path& folder, const std::string& settings
   if (settings_file != packed_settings) settings = replace_settings(folder, settings_file, *items);
   if (!settings) return fail(settings.error());
   if (items->empty()) return refused(folder, "is empty: there is nothing to deploy");
-  // The folder itself is listed only if it is private, so that other folders keep the hash that they have always had.
-  if (struct stat facts{}; ::stat(folder.c_str(), &facts) == 0 && (facts.st_mode & S_IROTH) == 0)
-    items->insert(items->begin(), {".", S_IFDIR, package_mode(facts.st_mode)});
+  if (const PackageEntry itself = entry_of_folder(folder); itself != PackageEntry())
+    items->insert(items->begin(), {".", S_IFDIR, itself.mode});
   if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
   const Result<std::size_t> expected = expected_size(folder, *items);
   if (!expected) return fail(expected.error());
@@ -289,6 +305,25 @@ Result<Package> pack_entries(const fs::path& folder, const std::string& settings
 Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
                             std::vector<PackageEntry>* entries) {
   return pack_entries(folder, std::string(packed_settings), sink, entries);
+}
+
+Result<std::vector<PackageEntry>> list_folder_entries(const fs::path& folder,
+                                                      std::span<const PackageEntry> known) {
+  std::vector<std::string> left_out;
+  Result<std::vector<PackageEntry>> entries = Collector(folder, left_out).collect();
+  if (!entries) return entries;
+  if (auto size = expected_size(folder, *entries); !size) return fail(size.error());
+  const UniqueFd open(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  for (PackageEntry& entry : *entries) {
+    if (entry.type != S_IFREG) continue;
+    const auto found = std::ranges::lower_bound(known, entry.path, {}, &PackageEntry::path);
+    if (found != known.end() && found->path == entry.path)
+      entry.content = found->content;
+    else if (auto hashed = hash_file(open, folder, entry); !hashed)
+      return fail(hashed.error());
+  }
+  entries->insert(entries->begin(), entry_of_folder(folder));
+  return entries;
 }
 
 Result<Package> pack_with_settings(const fs::path& folder, const std::string& file, const PackageSink& sink) {

@@ -2,7 +2,7 @@
 // names: neither owners and times nor the order of the files count, only names, contents and modes (`package_mode`).
 //
 // To upload one: GET /packages/{hash} tells how many bytes the node has, PUT /packages/{hash}?offset=N&size=ALL sends
-// the next piece and responds in the same way.
+// the next piece and responds in the same way. docs/protocol/packages.md says how to send only what has changed.
 //
 // Threads: any; reads and writes the disk.
 #pragma once
@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <filesystem>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,6 +71,11 @@ using PackageSink = std::function<Result<void>(std::string_view piece, std::size
 [[nodiscard]] Result<Package> pack_folder(const std::filesystem::path& folder, const PackageSink& sink = {},
                                           std::vector<PackageEntry>* entries = nullptr);
 
+/// The entries that `pack_folder` would return, without making the archive. A file that `known` lists, which is sorted by path,
+/// is not read: the caller vouches for its content.
+[[nodiscard]] Result<std::vector<PackageEntry>> list_folder_entries(const std::filesystem::path& folder,
+                                                                    std::span<const PackageEntry> known = {});
+
 /// The entries of an archive, sorted by path. The archive may come from anywhere: names that lead out of the folder,
 /// devices, hard links and anything beyond the limits are refused with invalid_params.
 [[nodiscard]] Result<std::vector<PackageEntry>> list_package(const ArchiveFile& archive);
@@ -84,6 +90,18 @@ using PackageSink = std::function<Result<void>(std::string_view piece, std::size
 /// Unpacks an archive into an empty folder, outside of which nothing is written. It writes nothing when `list_package`
 /// refuses the archive, and also refuses links that lead out.
 [[nodiscard]] Result<void> unpack_package(const ArchiveFile& archive, const std::filesystem::path& folder);
+
+/// Files of a folder that is about to be deleted, and that nobody has open for writing.
+struct EarlierFiles {
+  std::filesystem::path folder{};
+  std::vector<PackageEntry> entries{};  ///< as they are on the disk, sorted by path
+};
+
+/// As `unpack_package`, but a file that equals one of `earlier` becomes a hard link to it. Returns the other files, which
+/// it has written.
+[[nodiscard]] Result<std::vector<std::string>> unpack_changes(const ArchiveFile& archive,
+                                                              const std::filesystem::path& folder,
+                                                              const EarlierFiles& earlier);
 
 /// Whether `text` can be the hash of a package.
 [[nodiscard]] bool is_package_hash(std::string_view text) noexcept;
