@@ -30,7 +30,7 @@ foreach(headers_only CLI11::CLI11 Boost::headers Boost::boost)
 endforeach()
 p2p_import(fmt::fmt-header-only)
 target_compile_definitions(fmt::fmt-header-only INTERFACE FMT_HEADER_ONLY)
-set(ENV{PKG_CONFIG_LIBDIR} ${debian}/pkgconfig)   # for hiredis, nghttp2, Abseil, RE2 and Python
+set(ENV{PKG_CONFIG_LIBDIR} ${debian}/pkgconfig)   # for hiredis, nghttp2, zstd, Abseil, RE2 and Python
 link_directories(${debian})                      # which hiredis.pc does not name
 set(ENV{PKG_CONFIG_SYSROOT_DIR} ${P2P_TOOLCHAIN}/debian)
 set(ENV{PKG_CONFIG_ALLOW_SYSTEM_LIBS} 1)

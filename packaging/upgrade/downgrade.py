@@ -194,6 +194,10 @@ class Downgrade:
             "starts these services although their restore is unfinished (let the present release run until it has ended)":
                 [line.split()[0] for path in self.state.glob("nodes/*/restores") for line in path.read_text().splitlines()
                  if line.endswith(" replacing")],
+            "cannot install these services on another machine or roll them back, until you deploy them again":
+                [row["service"] for row in self._rows("deployments.json", "deployments")
+                 if any((self.state / "packages" / f"{package}.index").exists()
+                        for package in [row.get("package"), *row.get("previous", [])])],
             "does not roll back the versions on trial of these services":
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if row.get("rollout", {}).get("on_trial")],

@@ -40,6 +40,8 @@ DONE = {  # status for allowed callers, where it is not 200
     "/admin/broadcast/bc-0": 404,
     "/channels/nobody/shell": 426,
     "/packages/" + 64 * "0" + "/share": 400,
+    "/packages/" + 64 * "0" + "/index": 400,
+    "/package-chunks": 400,
     "/peer/jobs/output": 404,
     "/jobs/nothing": 404,
     "/jobs/nothing/output": 404,

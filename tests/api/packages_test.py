@@ -1,6 +1,7 @@
 """Packages of services: uploaded in pieces, checked, and passed on to other nodes."""
 import hashlib
 import io
+import random
 import tarfile
 import unittest
 
@@ -64,6 +65,54 @@ class Packages(NodeCase):
         for bad in ("..", "A" * 64, "1" * 63):
             self.assertIn(self.put(bad, archive).status, (400, 404), bad)
             self.assertEqual(self.node.get(f"/packages/{bad}").status, 404, bad)
+
+
+class Chunks(NodeCase):
+    """The requests of docs/protocol/packages.md, as another client would make them."""
+
+    def put(self, path, body):
+        return self.node.request("PUT", path, body, self.node.token())
+
+    def put_index(self, name, chunks):
+        index = b"".join(len(chunk).to_bytes(4, "big") + hashlib.sha256(chunk).digest()[:16] for chunk in chunks)
+        return self.put(f"/packages/{name}/index", index)
+
+    def put_chunks(self, *chunks):
+        return self.put("/package-chunks", b"".join(b"p" + len(chunk).to_bytes(4, "big") + chunk for chunk in chunks))
+
+    @staticmethod
+    def cut(archive):
+        return [archive[offset:offset + 100_000] for offset in range(0, len(archive), 100_000)]
+
+    def test_only_the_missing_chunks_are_sent(self):
+        data = random.Random(1).randbytes(250_000)
+        for version, missing in (b"1", [0, 1, 2]), (b"2", [2]):
+            archive, name = package({"data": data, "main.py": version})
+            chunks = self.cut(archive)
+            self.assertEqual(self.put_index(name, chunks).json["missing"], missing)
+            self.assertEqual(self.put_chunks(*(chunks[number] for number in missing)).json, {"stored": len(missing)})
+            self.assertFalse(self.node.get(f"/packages/{name}").json["complete"])
+            done = {"package": name, "size": len(archive), "received": len(archive), "complete": True}
+            self.assertEqual(self.put_index(name, chunks).json, done | {"missing": []})
+            self.assertEqual(self.node.get(f"/packages/{name}").json, done)
+            self.assertIn(("package.upload", name), [(row["action"], row["object"]) for row in self.node.audit()])
+
+    def test_wrong_indexes_and_chunks_are_refused(self):
+        archive, name = package({"main.py": b"wrong"})
+        self.put_chunks(archive, b"no archive")
+        for answer, status, said in ((self.put_index("1" * 64, [archive]), 400, "do not match this hash"),
+                                     (self.put_index(hashlib.sha256(b"no archive").hexdigest(), [b"no archive"]), 422, "archive"),
+                                     (self.put_index("A" * 64, [archive]), 400, "hexadecimal"),
+                                     (self.put_index(name, [b"small", archive]), 400, "only the last one may be smaller"),
+                                     (self.put_index(name, [bytes(256 * 1024)] * 4097), 413, "at most 1 GiB"),
+                                     (self.put(f"/packages/{name}/index", b"short"), 400, "20 bytes for each chunk"),
+                                     (self.put_chunks(bytes(256 * 1024 + 1)), 400, "256 KiB"),
+                                     (self.put_chunks(*[b"x"] * 257), 400, "at most 256"),
+                                     (self.put("/package-chunks", b"z\0\0\0\4zstd"), 400, "not one zstd frame"),
+                                     (self.put("/package-chunks", b"p\0\0\0\4x"), 400, "ends before")):
+            self.assertEqual(answer.status, status, answer)
+            self.assertIn(said, answer.json["detail"])
+        self.assertFalse(self.node.get(f"/packages/{'1' * 64}").json["complete"])
 
 
 class SharedFolder(ClusterCase):

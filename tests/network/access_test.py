@@ -17,6 +17,7 @@ OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/acces
                 ("POST", "/peer/inventory"), ("POST", "/peer/audit"),
                 ("GET", "/peer/traces/0af7651916cd43dd8448eb211c80319c"), ("GET", "/peer/pages/probe/index.html"),
                 ("GET", f"/peer/packages/{'0' * 64}/0"), ("GET", "/peer/deployments"), ("POST", "/peer/deployments"),
+                ("GET", f"/peer/package-index/{'0' * 64}"), ("POST", f"/peer/package-chunks/{'0' * 64}"),
                 ("POST", "/peer/facts/report"), ("POST", "/peer/facts/query"), ("POST", "/peer/facts/refresh"),
                 ("POST", "/peer/history"), ("POST", "/peer/vars/own"), ("GET", "/peer/coordinators"),
                 ("POST", "/peer/config/probe"), ("POST", "/peer/leases"), ("POST", "/peer/stores/ticket"),

@@ -88,7 +88,7 @@ class LargePackages(NetworkCase):
                 printed = machine.run("deploy", folder, code=3)
                 self.assertRegex(printed, "disk full.*nothing was deployed")
                 self.assertIn("compiled.pyc has no source and is left out", printed)
-                self.assertEqual(os.listdir(packages), ["lock"])
+                self.assertEqual(os.listdir(packages), [])
                 many = packages / "many"  # in memory, where creating them is quick
                 many.mkdir()
                 for number in range(100_001):

@@ -1,4 +1,4 @@
-"""Packages travel between machines: in pieces, and from any machine that has them."""
+"""Packages travel between machines: in chunks, and from any machine that has them."""
 
 import os
 import pathlib
@@ -16,13 +16,13 @@ class Run(BaseService):
         return (pathlib.Path(__file__).parent / "data.bin").stat().st_size
 """
 INTERNAL_NAME = "node.p2p-admin.internal"  # nodes ask for this server name; only then certificates of clients count
-SIZE = 5_000_000  # five pieces
+SIZE = 5_000_000  # five requests
 
 
 class Packages(NetworkCase):
     @staticmethod
     def archives(machine):
-        return [path.name for path in (machine.state / "packages").glob("*.tar")]
+        return [path.name for path in (machine.state / "packages").glob("*.index")]
 
     def wait_runs(self, machine):
         until(
@@ -46,15 +46,22 @@ class Packages(NetworkCase):
             (first.state / "packages" / name).unlink()
             third.joins(first)
             self.wait_runs(third)
-            self.assertEqual((self.archives(first), self.archives(third)), ([], [name]))
+            package = name.removesuffix(".index")
+            self.assertEqual(self.archives(first), [])
+            self.assertTrue((third.state / f"packages/{package}.tar").exists(), "only a coordinator may send an index")
             owner = pathlib.Path(third.home / "services/bulky/main.py").stat().st_uid
             self.assertEqual(owner, third.user)
 
             def status(asking, holder):
+                """The same on all three routes."""
                 identity = asking.state / f"tls/node-{asking.name}"
-                return asking.tool("curl", "-sk", "-o", "/dev/null", "-w", "%{http_code}", "--cert", f"{identity}.pem",
-                                   "--key", f"{identity}.key", "--connect-to", f"{INTERNAL_NAME}:443:{holder.at}",
-                                   f"https://{INTERNAL_NAME}/peer/packages/{name.removesuffix('.tar')}/0")[1]
+                chunk = next((second.state / "packages/chunks").glob("*/*")).name
+                requests = {f"packages/{package}/0": [], f"package-index/{package}": [],
+                            f"package-chunks/{package}": ["--json", f'{{"chunks": ["{chunk}"]}}']}
+                return " ".join({asking.tool("curl", "-sk", "-o", "/dev/null", "-w", "%{http_code}", "--cert", f"{identity}.pem",
+                                             "--key", f"{identity}.key", "--connect-to", f"{INTERNAL_NAME}:443:{holder.at}",
+                                             *body, f"https://{INTERNAL_NAME}/peer/{path}")[1]
+                                 for path, body in requests.items()})
 
             self.assertEqual(status(third, second), "200")
             first.run("deploy", folder, "--node", "web2", "--healthy-for", "100ms", "--yes")

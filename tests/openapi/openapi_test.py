@@ -22,6 +22,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 
 # Their success needs a client's keys, a package's bytes, several coordinators or a fault; the stream of events never ends.
 NOT_OBSERVED = {"acknowledgeAuditGap", "claimUser", "confirmCa", "followEvents", "handOverWriter", "joinCluster", "putPackage",
+                "putPackageChunks", "putPackageIndex",
                 "recoverCoordinator"}
 SUMS = """
 from service_framework import BaseService, service_method

@@ -204,8 +204,8 @@ int distance_of(const ClusterMember* member, const Config& own) {
   return own.dials_out() && member->role() != "coordinator" ? 2 : 1;
 }
 
-PackageFetches::Network package_sources(DeployContext& node) {
-  PackageFetches::Network network;
+PackageSources package_sources(DeployContext& node) {
+  PackageSources network;
   network.nodes = [&node] {  // in any order, so that the nodes of a rollout do not all read from the same one
     std::vector<std::string> nodes = node.peers.live_others();
     for (std::size_t left = nodes.size(); left > 1; --left)
@@ -217,8 +217,20 @@ PackageFetches::Network package_sources(DeployContext& node) {
     return nodes;
   };
   network.read = [&node](const std::string& from, const std::string& hash, std::uint64_t offset,
-                         PackageFetches::Network::Done done) {
+                         PackageSources::Done done) {
     node.peers.request_text(piece_route, {.node = from, .path = hash + '/' + std::to_string(offset)},
+                            std::move(done));
+  };
+  network.is_coordinator = [&node](const std::string& id) {
+    return std::ranges::count(node.leadership.coordinators(), id) > 0;
+  };
+  network.read_index = [&node](const std::string& from, const std::string& hash, PackageSources::Done done) {
+    node.peers.request_text(index_route, {.node = from, .path = hash}, std::move(done));
+  };
+  network.read_chunks = [&node](const std::string& from, const std::string& hash,
+                                std::vector<std::string> names, PackageSources::Done done) {
+    Value body{{"chunks", Array(names.begin(), names.end())}};
+    node.peers.request_text(chunks_route, {.node = from, .path = hash, .body = std::move(body)},
                             std::move(done));
   };
   return network;

@@ -44,6 +44,17 @@ inline constexpr PeerRoute piece_route{.verb = "GET",
                                        .content_type = "application/octet-stream",
                                        .max_response = package_piece,
                                        .timeout = std::chrono::seconds(60)};  // for a megabyte: 140 kbit/s
+inline constexpr PeerRoute index_route{.verb = "GET",
+                                       .pattern = "/peer/package-index/{hash}",
+                                       .content_type = "application/octet-stream",
+                                       .max_response = max_index_bytes,
+                                       .timeout = piece_route.timeout};
+inline constexpr PeerRoute chunks_route{.verb = "POST",
+                                        .pattern = "/peer/package-chunks/{hash}",
+                                        .content_type = "application/octet-stream",
+                                        .max_response = full_batch_bytes + 2 * max_frame_bytes,
+                                        .timeout = std::chrono::seconds(75),
+                                        .keeps_connection = true};
 
 void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, DeploymentChanges& changes);
 void add_package_routes(ClusterContext& node, PackageAccess& packages);

@@ -28,12 +28,12 @@ Result<void> check_needs_no_release(const PackageStore& store, const std::string
 }  // namespace
 
 PackageVersions::PackageVersions(Executor& loop, Log& log, ServiceFolders folders, PackageStore store,
-                                 PackageFetches::Network network, Hooks hooks)
+                                 PackageSources sources, Hooks hooks)
     : loop_(loop),
       log_(log),
       folders_(std::move(folders)),
       store_(store),
-      fetches_(loop, std::move(store), std::move(network)),
+      fetches_(loop, std::move(store), std::move(sources)),
       hooks_(std::move(hooks)) {}
 
 PackageVersions::~PackageVersions() {
@@ -92,6 +92,8 @@ void PackageVersions::run_next() {
       !task.package.empty() && hooks_.is_unread && hooks_.is_unread(task.service, task.package);
   auto work = [folders = folders_, store = store_, service = task.service, package = task.package, is_unread,
                replace = task.replace, restore = task.restore, was_fetched = task.was_fetched] {
+    if (!was_fetched && folders.lacks_update(service, package, store))
+      return Outcome{fail(Errc::not_found, "the package is not here yet"), folders.installed()};
     if (auto checked = is_unread ? check_needs_no_release(store, package) : Result<void>(); !checked)
       return Outcome{fail(checked.error()), folders.installed()};
     Change change = package.empty() ? folders.remove(service)
@@ -119,11 +121,12 @@ void PackageVersions::on_changed(Task task, Change change) {
     report(task, *change);
     return task.done(change->was_changed);
   }
-  if (change.error().code() != Errc::not_found || task.package.empty() || task.was_fetched)
+  if (change.error().code() != Errc::not_found || task.package.empty())
     return task.done(fail(change.error()));
+  if (task.was_fetched) return task.done(task.fetched ? fail(change.error()) : fail(task.fetched.error()));
   const std::string package = task.package;
   fetches_.get(package, [this, task = std::move(task)](Result<void> fetched) mutable {
-    if (!fetched) return task.done(fail(fetched.error()));
+    task.fetched = std::move(fetched);  // even without it, the folder may have been edited into this version
     task.was_fetched = true;
     add(std::move(task));
   });
@@ -147,6 +150,10 @@ void PackageVersions::report(const Task& task, const ServiceFolders::Change& cha
 }
 
 void PackageVersions::look() {
+  if (busy_) {  // an installation links and unlinks the files, so they would all seem to have changed
+    look_timer_ = loop_.post_at(loop_.clock().now() + look_interval, [this] { look(); });
+    return;
+  }
   if (std::exchange(tasks_at_look_, tasks_done_) != tasks_done_)
     for (auto& [service, cache] : *edit_caches_) cache.calls_to_skip = 0;
   run_on_pool(

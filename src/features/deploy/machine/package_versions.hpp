@@ -38,7 +38,7 @@ class PackageVersions final : public ServiceVersions {
   };
 
   PackageVersions(Executor& loop, Log& log, ServiceFolders folders, PackageStore store,
-                  PackageFetches::Network network, Hooks hooks);
+                  PackageSources sources, Hooks hooks);
   ~PackageVersions() override;
 
   /// Reads the installed versions on this thread, and finishes on the pool what a crash has interrupted.
@@ -58,6 +58,7 @@ class PackageVersions final : public ServiceVersions {
   struct Task {
     std::string service, package;  // no package: remove it
     bool replace = false, restore = false, was_fetched = false;
+    Result<void> fetched{};
     Restored done;
   };
   void add(Task task);

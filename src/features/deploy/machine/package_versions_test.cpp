@@ -37,7 +37,7 @@ struct PackageNode {
   std::string install(const std::string& hash) {
     return wait_for([&](auto done) { versions.install("web", hash, false, std::move(done)); });
   }
-  PackageFetches::Network network() {
+  PackageSources network() {
     return {[] { return std::vector<std::string>{"b"}; },
             [this](const std::string&, const std::string& hash, std::uint64_t offset, auto done) {
               loop.post([this, hash, offset, done = std::move(done)]() mutable {

@@ -17,12 +17,9 @@
 #include <unistd.h>
 
 #include "base/files/file_io.hpp"
-#include "base/files/read_text.hpp"
 #include "base/json/json.hpp"
 #include "base/processes/user_name.hpp"
-#include "base/secrets/digest.hpp"
 #include "deploy/plans/new_settings.hpp"
-#include "hosting/accounts/account_package.hpp"
 #include "hosting/folder/remove_tree.hpp"
 #include "model/method_path.hpp"
 
@@ -78,26 +75,6 @@ Result<void> make_private_folder(const fs::path& path) {
   return system_failure(path.native(), "mkdir");
 }
 
-/// syncfs also waits for what other programs write, so only a large package uses it: its files would take minutes one by one.
-Result<void> sync_folder(const fs::path& folder, const ArchiveFile& archive) {
-  if (is_large_package(archive).value_or(false)) {
-    const UniqueFd open(::open(folder.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-    if (!open || ::syncfs(open.get()) != 0) return system_failure(folder.native(), "sync");
-    return {};
-  }
-  std::vector<fs::path> paths{folder};
-  std::error_code error;
-  for (fs::recursive_directory_iterator entry(folder, error), end; !error && entry != end;
-       entry.increment(error))
-    if (!entry->is_symlink(error)) paths.push_back(entry->path());
-  for (const fs::path& path : paths) {
-    const UniqueFd open(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-    if (!open) return system_failure(path.native(), "open");
-    if (auto synced = sync_file(open.get(), path.native()); !synced) return synced;
-  }
-  return {};
-}
-
 /// An object in a JSON file; null when there is none.
 Value read_object(const fs::path& file) {
   const UniqueFd open(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
@@ -107,33 +84,12 @@ Value read_object(const fs::path& file) {
   return read && read->is_object() ? *read : Value();
 }
 
-bool is_program_folder(const fs::path& folder) {
-  const fs::path settings = folder / "service.toml";
-  std::error_code error;
-  return fs::is_regular_file(settings, error) && ProgramFacts::of(read_text(settings)).has_value();
-}
-
-struct FolderContent {
-  std::string hash;  // as a package; for a folder that cannot be packed, a name that stays with it
-  std::string program_digest{};
-};
-
-FolderContent content_of(const fs::path& folder) {
-  const bool is_program = is_program_folder(folder);
-  std::vector<PackageEntry> entries;
-  if (Result<Package> packed = pack_folder(folder, {}, is_program ? &entries : nullptr); packed)
-    return {packed->hash, is_program ? digest_of_entries(entries) : ""};
-  struct stat facts{};
-  if (::lstat(folder.c_str(), &facts) != 0) return {};
-  return {hex(as_text(sha256("inode " + std::to_string(facts.st_ino))))};
-}
-
 /// Unpacks it in `scratch`. Empty if that fails.
 FolderContent content_of_package(const PackageStore& store, const std::string& package,
                                  const fs::path& scratch) {
   const Result<ArchiveFile> archive = store.load(package);
   if (!archive || !make_private_folder(scratch)) return {};
-  FolderContent content = unpack_package(*archive, scratch) ? content_of(scratch) : FolderContent();
+  FolderContent content = unpack_package(*archive, scratch) ? pack_content(scratch) : FolderContent();
   std::error_code ignored;  // finish_interrupted tries again
   remove_tree(scratch, ignored);
   return content;
@@ -201,11 +157,12 @@ std::optional<ServiceFolders::Mark> ServiceFolders::read_mark(const fs::path& fo
   if (!name.is_string() || name.as_string() != service || !package.is_string() ||
       !is_package_hash(package.as_string()))
     return std::nullopt;
-  const Value &content = read["content"], &digest = read["program_digest"];
+  const Value &content = read["content"], &files = read["files"], &digest = read["program_digest"];
   Mark mark{service,
             std::string(package.as_string()),
             {},
             std::string(content.is_string() ? content.as_string() : package.as_string()),
+            std::string(files.is_string() ? files.as_string() : ""),
             read["by_hand"] == Value(true),
             std::string(digest.is_string() ? digest.as_string() : "")};
   if (previous.is_array())
@@ -222,6 +179,7 @@ Result<void> ServiceFolders::write_mark(const fs::path& folder, const Mark& mark
              {"previous", std::move(previous)},
              {"content", mark.content.empty() ? mark.package : mark.content},
              {"by_hand", mark.by_hand}};
+  if (!mark.files.empty()) text.set("files", mark.files);
   if (!mark.program_digest.empty()) text.set("program_digest", mark.program_digest);
   fs::path place_of_mark = folder / deployed_mark;
   struct stat facts{};
@@ -274,13 +232,16 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
   if (!cache.edits) {
     Result<std::vector<PackageEntry>> entries;
     bool is_program = false;
-    if (const Result<ArchiveFile> archive = store.load(mark->package)) {
+    if (const Result<ArchiveFile> archive = store.load(mark->package, FileHashes::included)) {
       entries = list_package(*archive);
       is_program = program_facts_in(*archive).has_value();
     } else {  // a folder that was deployed in its place may never have been a package on this machine
-      const Package packed = pack_folder(folder, {}, &*entries).value_or(Package());
-      cache.calls_to_skip = looks_to_skip(packed.file_count, packed.size);
-      if (packed.hash != mark->content) return cache.summary;
+      FolderContent content = pack_content(folder);
+      std::size_t bytes = 0;
+      for (const PackageEntry& entry : content.entries) bytes += entry.size;
+      cache.calls_to_skip = looks_to_skip(content.entries.size(), bytes);
+      if (!mark->matches(content)) return cache.summary;
+      entries = std::move(content.entries);
       is_program = is_program_folder(folder);
     }
     if (!entries) return cache.summary;
@@ -326,8 +287,8 @@ Result<void> ServiceFolders::add_missing_digests(const PackageStore& store) cons
     const fs::path folder = services_ / each.service;
     std::optional<Mark> mark = read_mark(folder, each.service);
     if (!mark || !mark->program_digest.empty() || !is_program_folder(folder)) continue;
-    FolderContent content = content_of(folder);
-    if (content.hash != mark->content)
+    FolderContent content = pack_content(folder);
+    if (!mark->matches(content))
       content = content_of_package(store, mark->package, place("new") / each.service);
     if (!content.hash.empty() && content.program_digest.empty()) continue;  // only an edit made it a program
     mark->program_digest = content.program_digest;
@@ -378,60 +339,84 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
   if (!locked) return fail(locked.error());
   const fs::path folder = services_ / service;
   Mark next{.service = service, .package = package, .previous = {}};
-  if (is_there(folder)) {
-    const std::optional<Mark> mark = read_mark(folder, service);
-    EditCache cache;
-    if (mark && mark->package == package && (!restore || edits(service, store, cache).empty()))
-      return Change{};
-    const FolderContent content = content_of(folder);
-    next.previous = mark ? mark->previous : std::vector<std::string>();
-    next.previous.insert(next.previous.begin(), mark ? mark->package : content.hash);
-    std::erase(next.previous, package);
-    if (next.previous.size() > max_previous) next.previous.resize(max_previous);
-    if (content.hash == package) {  // whoever deploys from the services folder has it there already
-      next.by_hand = !mark || mark->package != package || mark->by_hand;
-      next.program_digest = content.program_digest;
-      if (auto written = write_mark(folder, next); !written) return fail(written.error());
-      return Change{true, {}};
-    }
-    std::error_code error;
-    if (mark && mark->package == package && !fs::is_symlink(folder, error)) return undo_edits(*mark, store);
-    if (!mark && !replace)
-      return fail(Errc::conflict, folder.string() +
-                                      " was installed manually; deploy with --replace to overwrite it (a "
-                                      "backup is kept for rollback)");
+  if (!is_there(folder)) return replace_folder(next, store, nullptr);
+  const std::optional<Mark> mark = read_mark(folder, service);
+  const bool is_same = mark && mark->package == package;
+  if (EditCache cache; is_same && (!restore || edits(service, store, cache).empty())) return Change{};
+  const bool was_unpacked = mark && !mark->by_hand && !is_same;
+  FolderContent content = was_unpacked && !mark->files.empty() ? list_content(folder) : FolderContent();
+  if (!was_unpacked || !mark->matches(content)) content = pack_content(folder);
+  next.previous = mark ? mark->previous : std::vector<std::string>();
+  next.previous.insert(next.previous.begin(), mark ? mark->package : content.hash);
+  std::erase(next.previous, package);
+  if (next.previous.size() > max_previous) next.previous.resize(max_previous);
+  if (content.hash == package) {  // whoever deploys from the services folder has it there already
+    next.by_hand = !is_same || mark->by_hand;
+    next.program_digest = content.program_digest;
+    if (auto written = write_mark(folder, next); !written) return fail(written.error());
+    return Change{true, {}};
   }
-  if (auto prepared = prepare(next, store); !prepared) return fail(prepared.error());
+  if (std::error_code error; is_same && !fs::is_symlink(folder, error)) return undo_edits(*mark, store);
+  if (!mark && !replace)
+    return fail(Errc::conflict, folder.string() +
+                                    " was installed manually; deploy with --replace to overwrite it (a "
+                                    "backup is kept for rollback)");
+  return replace_folder(next, store, was_unpacked && mark->matches(content) ? &content : nullptr);
+}
+
+bool ServiceFolders::lacks_update(const std::string& service, const std::string& package,
+                                  const PackageStore& store) const {
+  if (!is_service_name(service) || !is_package_hash(package)) return false;
+  const std::optional<Mark> mark = read_mark(services_ / service, service);
+  return mark && !mark->by_hand && mark->package != package && !store.has(package) &&
+         !is_there(place("kept") / service / package);
+}
+
+/// `unchanged`: the content of the present folder, if that is exactly what was unpacked. Only such a folder shares its files
+/// with the new one, because it is deleted before the new version starts, and not kept:
+///
+///  1. Each of its files has just been hashed. Those that equal the package's get a second name in the new folder.
+///  2. The folders are exchanged. After a power cut, either is complete, and the other one is deleted.
+///  3. The old folder is deleted, which leaves each file with one name.
+Result<ServiceFolders::Change> ServiceFolders::replace_folder(const Mark& next, const PackageStore& store,
+                                                              const FolderContent* unchanged) const {
+  const std::string& service = next.service;
+  const EarlierFiles earlier =
+      unchanged != nullptr ? reusable_files(services_ / service, *unchanged) : EarlierFiles();
+  if (auto prepared = prepare(next, store, earlier); !prepared) return fail(prepared.error());
   if (auto exchanged = exchange(service); !exchanged) return fail(exchanged.error());
+  if (unchanged != nullptr && !unchanged->program_digest.empty()) {  // a program has not written to it since
+    discard(place("swap") / service);
+    return Change{true, {}};
+  }
   // What fails here is done by the next change.
   Result<fs::path> kept = put_away(service, next.previous.empty() ? std::string() : next.previous.front());
   return Change{true, kept ? *std::move(kept) : fs::path()};
 }
 
 /// Puts the new version into `swap`: one that was set aside, or the package.
-Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const {
+Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store,
+                                     const EarlierFiles& earlier) const {
   const fs::path kept = place("kept") / mark.service / mark.package;
   const fs::path fresh = place("new") / mark.service, swap = place("swap") / mark.service;
   if (is_there(kept)) {
     const std::optional<Mark> before = read_mark(kept, mark.service);
     if (auto moved = move(kept, swap); !moved) return moved;
     mark.by_hand = !before || before->by_hand;
-    if (const FolderContent content = content_of(swap); content.hash == mark.package)
+    if (const FolderContent content = pack_content(swap); content.hash == mark.package)
       mark.program_digest = content.program_digest;
     return write_mark(swap, mark);
   }
-  const Result<ArchiveFile> archive = store.load(mark.package);
+  const Result<ArchiveFile> archive = store.load(mark.package, FileHashes::included);
   if (!archive) return fail(archive.error());
-  if (auto made = make_private_folder(fresh); !made) return made;
-  Result<void> done = unpack_package(*archive, fresh);
-  if (done) {
-    // Not from the archive: one from another tool may have files that a program's snapshot leaves out.
-    const FolderContent content = content_of(fresh);
-    mark.content = content.hash;
-    mark.program_digest = content.program_digest;
+  const Result<FolderContent> content = unpack_durably(*archive, fresh, earlier);
+  Result<void> done = content ? Result<void>() : fail(content.error());
+  if (content) {
+    mark.files = content->files;
+    mark.program_digest = content->program_digest;
     done = write_mark(fresh, mark);
   }
-  if (done) done = sync_folder(fresh, *archive);  // the files must be on disk before the exchange is
+  if (done) done = sync_path(fresh);  // the name of the mark
   if (done) done = move(fresh, swap);
   std::error_code ignored;  // finish_interrupted tries again
   if (!done) remove_tree(fresh, ignored);
@@ -440,18 +425,17 @@ Result<void> ServiceFolders::prepare(Mark mark, const PackageStore& store) const
 
 /// File by file, since an exchange would take the service's own data away. After a crash the remaining edits are reported.
 Result<ServiceFolders::Change> ServiceFolders::undo_edits(Mark mark, const PackageStore& store) const {
-  const Result<ArchiveFile> archive = store.load(mark.package);
+  const Result<ArchiveFile> archive = store.load(mark.package, FileHashes::included);
   if (!archive) return fail(archive.error());
   Result<std::vector<PackageEntry>> entries = list_package(*archive);
   if (!entries) return fail(entries.error());
   const fs::path folder = services_ / mark.service, fresh = place("new") / mark.service;
-  Result<void> ready = make_private_folder(fresh);
-  if (ready) ready = unpack_package(*archive, fresh);
-  if (ready) ready = sync_folder(fresh, *archive);
+  const Result<FolderContent> content = unpack_durably(*archive, fresh, {});
+  Result<void> ready = content ? Result<void>() : fail(content.error());
   FolderEdits edited(*std::move(entries), program_facts_in(*archive).has_value());
   const fs::path kept = place("kept") / mark.service;
   if (ready && edited.is_program() && mark.program_digest.empty()) {
-    mark.program_digest = content_of(fresh).program_digest;
+    mark.program_digest = content->program_digest;
     ready = write_mark(folder, mark);
   }
   fs::path backup;
@@ -501,13 +485,14 @@ Result<ServiceFolders::Change> ServiceFolders::remove(const std::string& service
 Result<fs::path> ServiceFolders::put_away(const std::string& service, const std::string& name) const {
   const fs::path old = place("swap") / service;
   if (!is_there(old)) return fs::path();
-  const std::string content = content_of(old).hash;
+  const FolderContent content = pack_content(old);
   const std::optional<Mark> mark = read_mark(old, service);
-  if (mark && !mark->by_hand && mark->content == content) {
+  if (mark && !mark->by_hand && mark->matches(content)) {
     discard(old);
     return fs::path();
   }
-  const fs::path folder = place("kept") / service, kept = folder / (mark || name.empty() ? content : name);
+  const fs::path folder = place("kept") / service,
+                 kept = folder / (mark || name.empty() ? content.hash : name);
   if (auto made = make_private_folder(folder); !made) return fail(made.error());
   fs::path older = kept;  // equal but for files that no package contains
   while (is_there(older)) older += "~";

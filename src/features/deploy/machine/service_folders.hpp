@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "base/files/unique_fd.hpp"
+#include "deploy/machine/folder_content.hpp"
 #include "deploy/machine/folder_edits.hpp"
 #include "deploy/machine/service_versions.hpp"
 #include "deploy/packages/package_store.hpp"
@@ -56,6 +57,10 @@ class ServiceFolders {
   /// folder has this version, undo its edits and leave its other files in place.
   [[nodiscard]] Result<Change> install(const std::string& service, const std::string& package, bool replace,
                                        const PackageStore& store, bool restore = false) const;
+  /// Whether a deployed version is here, and the package that is to replace it is not. `install` would read the whole folder
+  /// before it says so, because someone may have edited it into the new version.
+  [[nodiscard]] bool lacks_update(const std::string& service, const std::string& package,
+                                  const PackageStore& store) const;
   [[nodiscard]] Result<Change> remove(const std::string& service) const;
 
   [[nodiscard]] std::filesystem::path release_folder(const std::string& service) const {
@@ -73,10 +78,15 @@ class ServiceFolders {
   struct Mark {
     std::string service, package;
     std::vector<std::string> previous;
-    std::string
-        content{};  ///< hash of the folder as it was unpacked; that of the package if `tar` made it otherwise
+    /// The folder's hash as a package. Release 1.4.0 knows only this, and has stored it if another tool made the archive.
+    std::string content{};
+    std::string files{};           ///< as in FolderContent, when it was unpacked; empty in marks of 1.4.0
     bool by_hand = false;          ///< people made or changed the folder: it is kept when it is replaced
     std::string program_digest{};  ///< as in ServiceVersions::Installed
+
+    [[nodiscard]] bool matches(const FolderContent& found) const {
+      return found.hash == content || (!files.empty() && found.files == files);
+    }
   };
 
   [[nodiscard]] std::optional<Mark> read_mark(const std::filesystem::path& folder,
@@ -86,7 +96,9 @@ class ServiceFolders {
   [[nodiscard]] Result<void> finish_interrupted() const;
   /// To the marks of programs that an earlier version of the node has installed.
   [[nodiscard]] Result<void> add_missing_digests(const PackageStore& store) const;
-  [[nodiscard]] Result<void> prepare(Mark mark, const PackageStore& store) const;
+  [[nodiscard]] Result<Change> replace_folder(const Mark& next, const PackageStore& store,
+                                              const FolderContent* unchanged) const;
+  [[nodiscard]] Result<void> prepare(Mark mark, const PackageStore& store, const EarlierFiles& earlier) const;
   [[nodiscard]] Result<Change> undo_edits(Mark mark, const PackageStore& store) const;
   [[nodiscard]] Result<void> exchange(const std::string& service) const;
   [[nodiscard]] Result<std::filesystem::path> put_away(const std::string& service,

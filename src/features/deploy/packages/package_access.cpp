@@ -26,29 +26,61 @@ void PackageAccess::describe(std::string_view hash, Done done) {
       std::move(done));
 }
 
-Result<void> PackageAccess::begin_piece() {
+template <class Work, class Then>
+void PackageAccess::transfer(Work work, Then done) {
   if (pieces_ >= max_pieces)
-    return fail(Errc::overloaded,
-                "this node is transferring too many service packages at once; try again in a second",
-                Value{{"retry_after", 1}});
+    return done(fail(Errc::overloaded,
+                     "this node is transferring too many service packages at once; try again in a second",
+                     Value{{"retry_after", 1}}));
   ++pieces_;
-  return {};
+  run_on_pool(loop_, alive_, std::move(work), [this, done = std::move(done)](auto result) mutable {
+    --pieces_;
+    done(std::move(result));
+  });
 }
 
 void PackageAccess::add(std::string_view hash, std::uint64_t offset, std::uint64_t size, std::string piece,
                         Done done) {
-  if (auto begun = begin_piece(); !begun) return done(fail(begun.error()));
-  run_on_pool(
-      loop_, alive_,
+  transfer(
       [store = store_, name = std::string(hash), offset, size, bytes = std::move(piece)]() -> Result<Value> {
         const Result<PackageStore::Progress> added = store.add(name, offset, bytes, size);
         if (!added) return fail(added.error());
         return description_of(name, *added);
       },
-      [this, done = std::move(done)](Result<Value> added) mutable {
-        --pieces_;
-        done(std::move(added));
-      });
+      std::move(done));
+}
+
+void PackageAccess::assemble(std::string_view hash, std::string owner, std::string chunk_list, Done done) {
+  transfer(
+      [store = store_, name = std::string(hash), owner = std::move(owner),
+       list = std::move(chunk_list)]() -> Result<Value> {
+        Result<std::vector<Chunk>> chunks = read_chunk_list(list);
+        if (!chunks) return fail(chunks.error());
+        const ChunkIndex index{owner, *std::move(chunks)};
+        const Result<std::vector<std::size_t>> missing = store.assemble(name, index, FileHashes::omitted);
+        if (!missing) return fail(missing.error());
+        PackageStore::Progress progress{index.package_size(), index.package_size(), missing->empty()};
+        Value numbers = Value::array();
+        for (const std::size_t number : *missing) {
+          progress.received -= index.chunks[number].size;
+          numbers.push_back(static_cast<std::int64_t>(number));
+        }
+        Value response = description_of(name, progress);
+        response.set("missing", std::move(numbers));
+        return response;
+      },
+      std::move(done));
+}
+
+void PackageAccess::add_chunks(std::string owner, std::string batch, Done done) {
+  transfer(
+      [store = store_, owner = std::move(owner), batch = std::move(batch)]() -> Result<Value> {
+        const Result<std::vector<CompressedChunk>> chunks = read_chunk_batch(batch);
+        if (!chunks) return fail(chunks.error());
+        if (auto added = store.add_chunks(owner, *chunks); !added) return fail(added.error());
+        return Value{{"stored", static_cast<std::int64_t>(chunks->size())}};
+      },
+      std::move(done));
 }
 
 void PackageAccess::share(std::string_view hash, std::chrono::seconds time, Done done) {
@@ -66,22 +98,35 @@ void PackageAccess::share(std::string_view hash, std::chrono::seconds time, Done
   });
 }
 
-void PackageAccess::read(std::string_view node, std::string_view hash, std::uint64_t offset,
-                         std::move_only_function<void(Result<std::string>)> done) {
-  if (auto begun = begin_piece(); !begun) return done(fail(begun.error()));
-  run_on_pool(
-      loop_, alive_,
-      [store = store_, name = std::string(hash), offset, reader = std::string(node),
-       is_deployed = is_deployed_(node, hash), now = loop_.clock().wall()]() -> Result<std::string> {
-        // This node's table may be the older one. After not_found the other node asks the next, whatever its release.
-        if (!is_deployed && !store.is_shared(name, now))
-          return fail(Errc::not_found, "no package of this name is deployed to " + reader);
-        return store.read(name, offset);
-      },
-      [this, done = std::move(done)](Result<std::string> piece) mutable {
-        --pieces_;
-        done(std::move(piece));
-      });
+std::function<Result<std::string>()> PackageAccess::if_permitted(std::string_view node, std::string_view hash,
+                                                                 Read read) const {
+  return [store = store_, name = std::string(hash), reader = std::string(node), read = std::move(read),
+          is_deployed = is_deployed_(node, hash), now = loop_.clock().wall()]() -> Result<std::string> {
+    // This node's table may be the older one. After not_found the other node asks the next, whatever its release.
+    if (!is_deployed && !store.is_shared(name, now))
+      return fail(Errc::not_found, "no package of this name is deployed to " + reader);
+    return read(store, name);
+  };
+}
+
+void PackageAccess::read(std::string_view node, std::string_view hash, std::uint64_t offset, BytesDone done) {
+  const auto read = [offset](const PackageStore& store, const std::string& name) {
+    return store.read(name, offset);
+  };
+  transfer(if_permitted(node, hash, read), std::move(done));
+}
+
+/// It is never refused as overloaded, since the node would then fetch the whole package.
+void PackageAccess::read_index(std::string_view node, std::string_view hash, BytesDone done) {
+  run_on_pool(loop_, alive_, if_permitted(node, hash, &PackageStore::read_index), std::move(done));
+}
+
+void PackageAccess::read_chunks(std::string_view node, std::string_view hash, std::vector<std::string> names,
+                                BytesDone done) {
+  auto read = [names = std::move(names)](const PackageStore& store, const std::string& name) {
+    return store.read_chunks(name, names);
+  };
+  transfer(if_permitted(node, hash, std::move(read)), std::move(done));
 }
 
 }  // namespace p2p

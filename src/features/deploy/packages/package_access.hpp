@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 #include "base/threads/executor.hpp"
@@ -23,6 +24,7 @@ class PackageAccess final {
   static constexpr std::size_t max_pieces = 32;
 
   using Done = std::move_only_function<void(Result<Value>)>;
+  using BytesDone = std::move_only_function<void(Result<std::string>)>;
   using IsDeployed = std::function<bool(std::string_view node, std::string_view hash)>;
 
   PackageAccess(Executor& loop, PackageStore store, PackageFetches& fetches, IsDeployed is_deployed)
@@ -32,14 +34,29 @@ class PackageAccess final {
   void describe(std::string_view hash, Done done);
   /// Adds a piece that begins at `offset`. `size`: of the whole package, or 0. Responds as `describe`.
   void add(std::string_view hash, std::uint64_t offset, std::uint64_t size, std::string piece, Done done);
+  /// Takes a client's list of chunks, and completes the package if all are here. Responds as `describe`, and with the numbers
+  /// of the chunks that are `missing`. `owner`: as in ChunkStore.
+  void assemble(std::string_view hash, std::string owner, std::string chunk_list, Done done);
+  /// Responds with {"stored": the number of chunks}.
+  void add_chunks(std::string owner, std::string batch, Done done);
   /// Fetches the package from other nodes if it is missing, and offers it to all nodes for so long. Responds as `describe`.
   void share(std::string_view hash, std::chrono::seconds time, Done done);
-  /// Reads a piece for another node; not_found unless the package is shared, or deployed to that node.
-  void read(std::string_view node, std::string_view hash, std::uint64_t offset,
-            std::move_only_function<void(Result<std::string>)> done);
+
+  /// These read for another node, as PackageStore does; not_found unless the package is shared, or deployed to that node.
+  void read(std::string_view node, std::string_view hash, std::uint64_t offset, BytesDone done);
+  void read_index(std::string_view node, std::string_view hash, BytesDone done);
+  void read_chunks(std::string_view node, std::string_view hash, std::vector<std::string> names,
+                   BytesDone done);
 
  private:
-  [[nodiscard]] Result<void> begin_piece();
+  using Read = std::function<Result<std::string>(const PackageStore& store, const std::string& hash)>;
+
+  /// Runs `work` on the pool, unless `max_pieces` are running.
+  template <class Work, class Then>
+  void transfer(Work work, Then done);
+  /// `read`, behind the check of the node's rights.
+  [[nodiscard]] std::function<Result<std::string>()> if_permitted(std::string_view node,
+                                                                  std::string_view hash, Read read) const;
 
   Executor& loop_;
   PackageStore store_;

@@ -16,9 +16,9 @@ void PackageFetches::get(const std::string& hash, Done done, const std::string& 
 std::uint64_t PackageFetches::progress(const std::string& hash) const {
   const auto found = fetches_.find(hash);
   if (found == fetches_.end()) return 0;
-  if (found->second.running) return found->second.received;
+  if (found->second.running) return found->second.progress();
   std::uint64_t others = 0;
-  for (const auto& [name, fetch] : fetches_) others += fetch.received;
+  for (const auto& [name, fetch] : fetches_) others += fetch.progress();
   return others;
 }
 
@@ -28,7 +28,7 @@ void PackageFetches::start_next() {
     if (fetch.running || running >= static_cast<std::ptrdiff_t>(max_running)) continue;
     fetch.running = true;
     ++running;
-    fetch.nodes = network_.nodes();
+    fetch.nodes = sources_.nodes();
     if (std::erase(fetch.nodes, fetch.holder) > 0) fetch.nodes.insert(fetch.nodes.begin(), fetch.holder);
     look(hash);
   }
@@ -40,9 +40,19 @@ void PackageFetches::look(const std::string& hash) {
       loop_, alive_, [store = store_, hash] { return store.progress(hash); },
       [this, hash](const PackageStore::Progress& progress) {
         if (progress.complete) return finish(hash, {});
+        if (!fetches_.at(hash).in_chunks) return try_chunks(hash);
         fetches_.at(hash).begun_at = progress.received;
         read_piece(hash, progress.received);
       });
+}
+
+void PackageFetches::try_chunks(const std::string& hash) {
+  Fetch& fetch = fetches_.at(hash);
+  fetch.in_chunks = std::make_unique<ChunkFetch>(loop_, store_, sources_, hash, fetch.nodes);
+  fetch.in_chunks->start([this, hash](const Result<void>& fetched) {
+    if (!fetched && fetched.error().code() == Errc::not_found) return look(hash);
+    finish(hash, fetched);
+  });
 }
 
 void PackageFetches::read_piece(const std::string& hash, std::uint64_t offset) {
@@ -55,7 +65,7 @@ void PackageFetches::read_piece(const std::string& hash, std::uint64_t offset) {
                                                       fetch.problem.error().message()));
     return finish(hash, fail(Errc::not_found, name + ": no reachable node has it; deploy it again"));
   }
-  network_.read(fetch.nodes.front(), hash, offset,
+  sources_.read(fetch.nodes.front(), hash, offset,
                 [this, alive = std::weak_ptr(alive_), hash, offset](Result<std::string> piece) {
                   if (alive.expired()) return;
                   piece ? add_piece(hash, offset, *std::move(piece))

@@ -1,5 +1,6 @@
-// PackageFetches: gets packages by their hash from other nodes, piece by piece. A piece that does not come is requested
-// from the next node, so what has arrived is not lost; neither is it when this node restarts.
+// PackageFetches: gets packages by their hash from other nodes: in chunks if a coordinator has them so (ChunkFetch), and
+// otherwise whole, piece by piece. A piece that does not come is requested from the next node, so what has arrived is not
+// lost; neither is it when this node restarts.
 //
 // Threads:  the loop's; the disk is used on the pool.
 // Lifetime: the loop outlives it. After its destruction no callback runs.
@@ -13,6 +14,8 @@
 #include <vector>
 
 #include "base/threads/executor.hpp"
+#include "deploy/packages/chunk_fetch.hpp"
+#include "deploy/packages/package_sources.hpp"
 #include "deploy/packages/package_store.hpp"
 
 namespace p2p {
@@ -21,18 +24,10 @@ class PackageFetches {
  public:
   static constexpr std::size_t max_running = 4;  ///< of different packages
 
-  struct Network {
-    /// Other nodes that are alive, in the order in which they are tried.
-    std::function<std::vector<std::string>()> nodes;
-    /// Reads a piece of a package from a node, as PackageStore::read does there.
-    using Done = std::move_only_function<void(Result<std::string>)>;
-    std::function<void(const std::string& node, const std::string& hash, std::uint64_t offset, Done done)>
-        read;
-  };
   using Done = std::move_only_function<void(Result<void>)>;
 
-  PackageFetches(Executor& loop, PackageStore store, Network network)
-      : loop_(loop), store_(std::move(store)), network_(std::move(network)) {}
+  PackageFetches(Executor& loop, PackageStore store, PackageSources sources)
+      : loop_(loop), store_(std::move(store)), sources_(std::move(sources)) {}
 
   /// `done` runs in a later turn, when the package is in the store. Errors: not_found when no node has it; unavailable
   /// when some cannot be reached, or the disk is full. `holder`: the node to try first, if one is known to have it.
@@ -48,10 +43,16 @@ class PackageFetches {
     std::uint64_t received = 0, interrupted_at = 0;  // the furthest offsets
     Result<void> problem{};                          // with a node that may have the package
     std::string holder{};
+    std::unique_ptr<ChunkFetch> in_chunks{};  // null until the package is known to be missing
     bool running = false;
+
+    [[nodiscard]] std::uint64_t progress() const {
+      return received + (in_chunks ? in_chunks->progress() : 0);
+    }
   };
   void start_next();
   void look(const std::string& hash);
+  void try_chunks(const std::string& hash);
   void read_piece(const std::string& hash, std::uint64_t offset);
   void add_piece(const std::string& hash, std::uint64_t offset, std::string piece);
   void on_lost_piece(const std::string& hash, std::uint64_t offset, Error why);
@@ -61,7 +62,7 @@ class PackageFetches {
 
   Executor& loop_;
   PackageStore store_;
-  Network network_;
+  PackageSources sources_;
   std::map<std::string, Fetch> fetches_;
   std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

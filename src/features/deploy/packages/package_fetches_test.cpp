@@ -43,7 +43,7 @@ struct FakeSources {
     return outcome;
   }
 
-  PackageFetches::Network network() {
+  PackageSources network() {
     return {[this] { return names; },
             [this](const std::string& node, const std::string&, std::uint64_t offset, auto done) {
               requests.push_back(node + " " + std::to_string(offset / package_piece));

@@ -1,11 +1,14 @@
-// PUT /packages/{hash}: takes in a package, piece by piece; GET says how much of it is here. A complete upload is recorded
-// in the audit log. POST /packages/{hash}/share offers it to all nodes, which is how `upgrade` delivers its files.
-//
-// GET /peer/packages/{hash}/{offset}: a piece for another node to which the package is deployed.
+// The routes of docs/protocol/packages.md. A client uploads a package whole or in chunks, and a complete upload is recorded in
+// the audit log. POST /packages/{hash}/share offers it to all nodes, which is how `upgrade` delivers its files. On the routes
+// under /peer, a node reads a package that is deployed to it.
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <optional>
 
+#include <fmt/format.h>
+
+#include "base/secrets/digest.hpp"
 #include "deploy/deploy.hpp"
 #include "model/rights.hpp"
 #include "service_layer/api_context.hpp"
@@ -31,22 +34,54 @@ void describe_package(PackageAccess& packages, ApiContext& api, const Request& r
   packages.describe(request.path_params[0], responder(api, request, exchange));
 }
 
+/// Records the upload when the response says that it is complete.
+PackageAccess::Done upload_responder(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  return [&api, respond = responder(api, request, exchange),
+          event = make_audit_event(request, "package.upload",
+                                   std::string(request.path_params[0].substr(0, 64)))](Result<Value> added) {
+    if (!added || !(*added)["complete"].as_bool()) return respond(added);
+    api.node.audit().record_outcome(event, std::move(added), respond);
+  };
+}
+
+/// Responds if not.
+bool may_store(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  if (api.node.audit().writable()) return true;
+  respond_error(api, request, exchange, api.node.audit().cannot_record("nothing was stored"));
+  return false;
+}
+
 void add_to_package(PackageAccess& packages, ApiContext& api, const Request& request,
                     HttpExchange& exchange) {
   const std::optional<Query> query = parse_query(api, request, exchange);
   if (!query) return;
   const auto offset = read_number(query->get("offset")), size = read_number(query->get("size"));
   if (!offset || !size) return respond_error(api, request, exchange, no_number(offset ? "size" : "offset"));
-  if (!api.node.audit().writable())
-    return respond_error(api, request, exchange, api.node.audit().cannot_record("nothing was stored"));
-  packages.add(
-      request.path_params[0], *offset, *size, std::string(request.http.body),
-      [&api, respond = responder(api, request, exchange),
-       event = make_audit_event(request, "package.upload",
-                                std::string(request.path_params[0].substr(0, 64)))](Result<Value> added) {
-        if (!added || !(*added)["complete"].as_bool()) return respond(added);
-        api.node.audit().record_outcome(event, std::move(added), respond);
-      });
+  if (!may_store(api, request, exchange)) return;
+  packages.add(request.path_params[0], *offset, *size, std::string(request.http.body),
+               upload_responder(api, request, exchange));
+}
+
+/// Administrators can read every package anyway, so they share their chunks. The id tells users of one name apart.
+std::string owner_of_chunks(const Caller& caller) {
+  const std::string who = caller.role == Role::admin
+                              ? "administrators"
+                              : fmt::format("user {} {}", caller.user_id, caller.subject);
+  return hex(as_text(sha256(who))).substr(0, 16);
+}
+
+void assemble_package(PackageAccess& packages, ApiContext& api, const Request& request,
+                      HttpExchange& exchange) {
+  if (!parse_query(api, request, exchange) || !may_store(api, request, exchange)) return;
+  packages.assemble(request.path_params[0], owner_of_chunks(*request.caller), std::string(request.http.body),
+                    upload_responder(api, request, exchange));
+}
+
+void add_package_chunks(PackageAccess& packages, ApiContext& api, const Request& request,
+                        HttpExchange& exchange) {
+  if (!parse_query(api, request, exchange) || !may_store(api, request, exchange)) return;
+  packages.add_chunks(owner_of_chunks(*request.caller), std::string(request.http.body),
+                      responder(api, request, exchange));
 }
 
 void share_package(PackageAccess& packages, ApiContext& api, const Request& request, HttpExchange& exchange) {
@@ -72,10 +107,27 @@ void send_piece(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
   packages.read(call.from.subject, call.path_params[0], *offset, std::move(reply));
 }
 
+void send_index(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
+  packages.read_index(call.from.subject, call.path_params[0], std::move(reply));
+}
+
+void send_chunks(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
+  const Value& asked = call.body["chunks"];
+  if (!asked.is_array() || asked.size() == 0 || asked.size() > max_batch_chunks ||
+      !std::ranges::all_of(asked.as_array(), &Value::is_string))
+    return reply(
+        fail(Errc::invalid_request, fmt::format("chunks: expected 1 to {} names", max_batch_chunks)));
+  std::vector<std::string> names;
+  for (const Value& name : asked.as_array()) names.emplace_back(name.as_string());
+  packages.read_chunks(call.from.subject, call.path_params[0], std::move(names), std::move(reply));
+}
+
 }  // namespace
 
 void add_package_routes(ClusterContext& node, PackageAccess& packages) {
   node.peers.handle(piece_route, std::bind_front(&send_piece, std::ref(packages)));
+  node.peers.handle(index_route, std::bind_front(&send_index, std::ref(packages)));
+  node.peers.handle(chunks_route, std::bind_front(&send_chunks, std::ref(packages)));
   // clang-format off
   node.add_routes({
       {.verb = "GET", .pattern = "/packages/{hash}", .handler = bound(&describe_package, packages),
@@ -88,13 +140,32 @@ void add_package_routes(ClusterContext& node, PackageAccess& packages) {
        .policy = policies::deploy,
        .query = {"offset", "size"}, .max_bytes = max_piece,
        .doc = {.id = "putPackage", .tag = "Administration",
-               .summary = "Upload a service's package, or a chunk of it",
+               .summary = "Upload a service's whole package, or its next piece",
                .description = "A package is an uncompressed tar archive of the service's folder. "
                               "`received` in the response is the offset at which to resume.",
                .body = R"({"type": "string", "format": "binary", "maxLength": 4194304})",
                .body_media = "application/octet-stream", .response = "Package",
                .errors = {Errc::conflict, Errc::too_large, Errc::overloaded, Errc::unavailable,
                           Errc::audit_unavailable}}},
+      {.verb = "PUT", .pattern = "/packages/{hash}/index", .handler = bound(&assemble_package, packages),
+       .policy = policies::deploy, .max_bytes = max_index_bytes,
+       .doc = {.id = "putPackageIndex", .tag = "Administration",
+               .summary = "Complete a package from its chunks, or find out which are missing",
+               .description = "The body has 20 bytes for each chunk: its size as a big-endian integer of 4 bytes, "
+                              "and the first half of its SHA-256. Send the missing chunks, and repeat the request.",
+               .body = R"({"type": "string", "format": "binary"})",
+               .body_media = "application/octet-stream", .response = "Package",
+               .errors = {Errc::invalid_params, Errc::too_large, Errc::overloaded, Errc::unavailable,
+                          Errc::audit_unavailable}}},
+      {.verb = "PUT", .pattern = "/package-chunks", .handler = bound(&add_package_chunks, packages),
+       .policy = policies::deploy, .max_bytes = max_piece,
+       .doc = {.id = "putPackageChunks", .tag = "Administration",
+               .summary = "Upload up to 256 chunks of a package",
+               .description = "Each chunk is the letter `p` (plain) or `z` (a zstd frame), its length as a big-endian "
+                              "integer of 4 bytes, and those bytes.",
+               .body = R"({"type": "string", "format": "binary", "maxLength": 4194304})",
+               .body_media = "application/octet-stream", .response = "StoredChunks",
+               .errors = {Errc::too_large, Errc::overloaded, Errc::unavailable, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/packages/{hash}/share", .handler = bound(&share_package, packages),
        .policy = policies::manage_nodes, .query = {"seconds"},
        .doc = {.id = "sharePackage", .tag = "Administration",

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <map>
 #include <system_error>
 
 #include <fcntl.h>
@@ -43,10 +44,14 @@ Result<UniqueFd> lock_packages(const fs::path& directory) {
   return lock;
 }
 
+Error not_stored(const Error& why) {
+  return {why.code(), why.message() + "; the package was not stored", why.detail()};
+}
+
 /// The beginning of a package that does not fit would keep the disk full.
 std::unexpected<Error> give_up(const fs::path& part, const Error& why) {
   ::unlink(part.c_str());
-  return fail(why.code(), why.message() + "; the package was not stored", why.detail());
+  return fail(not_stored(why));
 }
 
 Result<void> append_piece(int file, const fs::path& path, std::string_view piece) {
@@ -56,6 +61,15 @@ Result<void> append_piece(int file, const fs::path& path, std::string_view piece
   if (auto written = write_all(file, piece, path.native()); !written) return written;
   return before / package_sync_step == after / package_sync_step ? Result<void>()
                                                                  : sync_file(file, path.native());
+}
+
+/// How well they compress is not known yet.
+Result<void> check_room_for_chunks(const fs::path& directory, const ChunkIndex& index,
+                                   const std::vector<std::size_t>& missing) {
+  if (index.package_size() <= small_package_bytes) return {};
+  std::uint64_t bytes = 0;
+  for (const std::size_t number : missing) bytes += index.chunks[number].size;
+  return check_room_for_package(directory, bytes);
 }
 
 bool ends_like_an_archive(int file, std::uint64_t size) {
@@ -69,6 +83,9 @@ bool ends_like_an_archive(int file, std::uint64_t size) {
 fs::path PackageStore::complete_file(std::string_view hash) const {
   return directory_ / (std::string(hash) + ".tar");
 }
+fs::path PackageStore::timed_file(std::string_view hash) const {
+  return size_of(complete_file(hash)) > 0 ? complete_file(hash) : chunked_.index_file(hash);
+}
 fs::path PackageStore::partial_file(std::string_view hash) const {
   return directory_ / (std::string(hash) + ".part");
 }
@@ -76,6 +93,8 @@ fs::path PackageStore::partial_file(std::string_view hash) const {
 PackageStore::Progress PackageStore::progress(std::string_view hash) const {
   if (!is_package_hash(hash)) return {};
   if (const std::uint64_t size = size_of(complete_file(hash)); size > 0) return {size, size, true};
+  if (const Result<ChunkIndex> index = chunked_.index(hash))
+    return {index->package_size(), index->package_size(), true};
   return {0, size_of(partial_file(hash)), false};
 }
 
@@ -93,7 +112,7 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
   if (size > limit || offset > limit) return too_large();
   if (size > 0 && offset + piece.size() > size)
     return fail(Errc::invalid_request,
-                "upload refused: the chunk extends beyond the size of the package; check the offset and the "
+                "upload refused: the piece extends beyond the size of the package; check the offset and the "
                 "size in the request");
   Result<UniqueFd> lock = lock_packages(directory_);
   if (!lock) return fail(lock.error());
@@ -101,7 +120,7 @@ Result<PackageStore::Progress> PackageStore::add(std::string_view hash, std::uin
   if (before.complete) return before;
   if (offset > before.received)
     return fail(Errc::conflict,
-                "the bytes before this chunk are missing; resume at " + std::to_string(before.received),
+                "the bytes before this piece are missing; resume at " + std::to_string(before.received),
                 Value{{"received", static_cast<std::int64_t>(before.received)}});
   const fs::path path = partial_file(hash);
   if (offset + piece.size() > limit) {
@@ -149,55 +168,139 @@ Result<PackageStore::Progress> PackageStore::finish(std::string_view hash, int p
 }
 
 Result<std::string> PackageStore::read(std::string_view hash, std::uint64_t offset) const {
-  const UniqueFd file(
-      is_package_hash(hash) ? ::open(complete_file(hash).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1);
-  if (!file) return fail(Errc::not_found, "this node has no package " + std::string(short_hash(hash)));
-  return read_at(file.get(), std::min<std::uint64_t>(offset, max_package_bytes), package_piece, hash);
+  UniqueFd file(is_package_hash(hash) ? ::open(complete_file(hash).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
+                                      : -1);
+  if (file) return ArchiveFile(std::move(file)).read(offset, package_piece);
+  const Result<ChunkIndex> index = chunked_.index(hash);
+  if (!index) return fail(index.error());
+  return chunked_.chunks().open(*index).read(offset, package_piece);
 }
 
-Result<ArchiveFile> PackageStore::load(std::string_view hash) const {
+Result<ArchiveFile> PackageStore::load(std::string_view hash, FileHashes hashes) const {
   const fs::path path = complete_file(hash);
   UniqueFd file(is_package_hash(hash) ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1);
-  if (!file) return fail(Errc::not_found, "this node has no package " + std::string(short_hash(hash)));
-  const std::uint64_t size = std::min<std::uint64_t>(size_of(path), max_package_bytes);
-  const Result<std::string> digest = sha256_of_file(file.get(), size, path.native());
-  if (!digest) return fail(digest.error());
-  if (hex(*digest) == hash) return ArchiveFile(std::move(file));
+  if (!file) return load_chunked(hash, hashes);
+  const ArchiveFile archive(std::move(file));
+  const Result<std::string> found = archive.size() > max_package_bytes ? "" : hash_and_list(archive, hashes);
+  if (!found) return fail(found.error());
+  if (*found == hash) return archive;
   ::unlink(path.c_str());
   return fail(Errc::not_found,
               path.native() + ": was damaged and has been removed; fetch or upload it again");
 }
 
+/// The sound chunks of a damaged package stay, so only the others are fetched again.
+Result<ArchiveFile> PackageStore::load_chunked(std::string_view hash, FileHashes hashes) const {
+  const Result<ChunkIndex> index = chunked_.index(hash);
+  if (!index) return fail(index.error());
+  Result<ArchiveFile> archive = chunked_.verify(hash, *index, hashes);
+  if (archive || archive.error().code() == Errc::unavailable) return archive;
+  ::unlink(chunked_.index_file(hash).c_str());
+  return fail(Errc::not_found,
+              chunked_.index_file(hash).native() +
+                  ": the package was damaged and has been removed; fetch or upload it again");
+}
+
+Result<std::vector<std::size_t>> PackageStore::assemble(std::string_view hash, const ChunkIndex& index,
+                                                        FileHashes hashes) const {
+  if (!is_package_hash(hash))
+    return fail(Errc::invalid_request, "a package name must be 64 lowercase hexadecimal digits");
+  if (load(hash, hashes)) return std::vector<std::size_t>();
+  const ChunkStore& chunks = chunked_.chunks();
+  if (std::vector<std::size_t> missing = chunks.missing(index); !missing.empty()) {
+    if (auto room = check_room_for_chunks(directory_, index, missing); !room)
+      return fail(not_stored(room.error()));
+    return missing;
+  }
+  const Result<ArchiveFile> archive = chunked_.verify(hash, index, hashes);
+  if (!archive && archive.error().code() != Errc::not_found) return fail(archive.error());
+  // Only services are kept in chunks. The files of an upgrade are read from HASH.tar.
+  if (archive)
+    if (auto listed = listing_of(*archive, FileHashes::omitted); !listed) return fail(listed.error());
+  const Result<UniqueFd> lock = lock_packages(directory_);
+  if (!lock) return fail(lock.error());
+  if (std::vector<std::size_t> missing = chunks.missing(index); !missing.empty()) return missing;
+  if (!archive)  // another sender has just replaced the damaged chunk
+    return fail(Errc::unavailable, archive.error().message());
+  if (auto written = chunked_.write_index(hash, index); !written) {
+    chunked_.remove_unused_chunks(WallTime::max());
+    return fail(not_stored(written.error()));
+  }
+  return std::vector<std::size_t>();
+}
+
+Result<void> PackageStore::add_chunks(const std::string& owner,
+                                      const std::vector<CompressedChunk>& chunks) const {
+  const Result<void> added = chunked_.chunks().add(owner, chunks);
+  if (added) return {};
+  remove_unused_chunks(WallTime::max());
+  return fail(not_stored(added.error()));
+}
+
+Result<std::string> PackageStore::read_index(std::string_view hash) const {
+  if (is_package_hash(hash) && size_of(complete_file(hash)) > 0) return std::string();
+  const Result<ChunkIndex> index = chunked_.index(hash);
+  if (!index) return fail(index.error());
+  return write_chunk_index(*index);
+}
+
+Result<std::string> PackageStore::read_chunks(std::string_view hash,
+                                              std::span<const std::string> names) const {
+  const Result<ChunkIndex> index = chunked_.index(hash);
+  if (!index) return fail(index.error());
+  std::map<std::string, ChunkId> of_package;
+  for (const Chunk& chunk : index->chunks) of_package.emplace(name_of_chunk(chunk.id), chunk.id);
+  std::vector<ChunkId> ids;
+  for (const std::string& name : names) {
+    const auto found = of_package.find(name);
+    if (found == of_package.end())
+      return fail(Errc::not_found, "package " + std::string(short_hash(hash)) + ": has no such chunk here");
+    ids.push_back(found->second);
+  }
+  return chunked_.chunks().read_batch(index->owner, ids);
+}
+
 void PackageStore::discard(std::string_view hash) const {
-  if (is_package_hash(hash)) ::unlink(complete_file(hash).c_str());
+  if (!is_package_hash(hash)) return;
+  ::unlink(complete_file(hash).c_str());
+  if (::unlink(chunked_.index_file(hash).c_str()) == 0) remove_unused_chunks(WallTime::max());
+}
+
+/// If the lock is taken, the next `keep` does it.
+void PackageStore::remove_unused_chunks(WallTime stored_before) const {
+  if (struct stat facts{}; ::lstat((directory_ / "chunks").c_str(), &facts) != 0) return;
+  if (const Result<UniqueFd> lock = lock_packages(directory_)) chunked_.remove_unused_chunks(stored_before);
 }
 
 Result<void> PackageStore::share(std::string_view hash, WallTime until) const {
   if (is_package_hash(hash) && !is_shared(hash, until))
-    set_time(complete_file(hash), until + std::chrono::seconds(1));
+    set_time(timed_file(hash), until + std::chrono::seconds(1));
   if (is_shared(hash, until)) return {};
   return fail(Errc::unavailable, "the package " + std::string(short_hash(hash)) + " could not be kept");
 }
 
 bool PackageStore::is_shared(std::string_view hash, WallTime at) const {
   struct stat facts{};
-  return is_package_hash(hash) && ::lstat(complete_file(hash).c_str(), &facts) == 0 &&
+  return is_package_hash(hash) && ::lstat(timed_file(hash).c_str(), &facts) == 0 &&
          WallTime(std::chrono::seconds(facts.st_mtim.tv_sec)) > at;
 }
 
 void PackageStore::keep(const std::vector<std::string>& needed, WallTime now) const {
   for (const std::string& hash : needed)
-    if (is_package_hash(hash)) set_time(complete_file(hash), now);
+    if (is_package_hash(hash)) set_time(timed_file(hash), now);
   const auto oldest =
       std::chrono::duration_cast<std::chrono::seconds>((now - unneeded_time).time_since_epoch());
   std::error_code error;
   for (fs::directory_iterator entry(directory_, error), end; !error && entry != end; entry.increment(error)) {
     const fs::path& file = entry->path();
     struct stat facts{};
-    const bool is_package = file.extension() == ".tar" || file.extension() == ".part";
+    const bool is_package =
+        file.extension() == ".tar" || file.extension() == ".part" || file.extension() == ".index";
     if (is_package && ::lstat(file.c_str(), &facts) == 0 && facts.st_mtim.tv_sec < oldest.count())
       ::unlink(file.c_str());
   }
+  remove_unused_chunks(now - unneeded_time);
+  chunked_.forget_verified();
 }
 
 }  // namespace p2p

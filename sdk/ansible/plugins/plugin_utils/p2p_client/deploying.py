@@ -9,10 +9,11 @@ import stat
 import tomllib
 
 from .calls import amount, milliseconds, post_slow, without_none
+from .chunks import upload_changes
 from .documents import Document, member
 from .errors import Forbidden, InvalidParams, Unavailable
 from .exchange import Request, path_of
-from .packages import CHECK_SECONDS, SMALL_PACKAGE_BYTES, Package, upload
+from .packages import CHECK_SECONDS, SMALL_PACKAGE_BYTES, Package
 from .results import names_text, warn
 from .rollouts import Deployment, OnProgress, deployment, deployment_of, follow, report_gaps
 from .selection import Selection, Selector, check_selection, nodes
@@ -108,7 +109,7 @@ async def _plan_package(session: Session, body: Document, package: Package) -> D
             raise
         if not error.message.startswith("service_toml:") or not body.pop("service_toml", None):
             raise
-    await upload(session, package)
+    await upload_changes(session, package)
     return await _plan(session, "/deployments", body)
 
 
@@ -154,7 +155,7 @@ async def deploy(session: Session, /, folder: str | os.PathLike[str], *, name: s
         state = await _plan_package(session, body, package)
         await _warn_of_lost_modes(session, source, state)
         if not dry_run:
-            await upload(session, package)
+            await upload_changes(session, package)
             state = await _start(session, body)
     if not dry_run and not detach:
         state = await follow(session, state, timeout, on_progress)

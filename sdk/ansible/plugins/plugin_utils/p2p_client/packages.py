@@ -18,7 +18,7 @@ from .waiting import blocking
 SMALL_PACKAGE_BYTES = 64 * 1024 * 1024
 CHECK_SECONDS = 300  # for the node to verify a larger package, or to copy one to the other coordinators
 _MAX_RESTARTS = 3
-_PIECE_BYTES = 256 * 1024  # even a slow link carries one within the time limit of a request
+PIECE_BYTES = 256 * 1024  # even a slow link carries one within the time limit of a request
 _MAX_NAME_BYTES = 255
 _DEB, _RPM, _GZIP = b"!<arch>\ndebian-binary", b"\xed\xab\xee\xdb", b"\x1f\x8b"
 
@@ -57,7 +57,7 @@ def job_name(packages: list[Package]) -> str:
 
 async def _send_piece(session: Session, package: Package, offset: int) -> Document:
     package.content.seek(offset)
-    piece = await blocking(lambda: package.content.read(_PIECE_BYTES))
+    piece = await blocking(lambda: package.content.read(PIECE_BYTES))
     path = path_of("packages", package.sha256, query=[("offset", offset), ("size", package.size)])
     is_last_of_large = offset + len(piece) >= package.size > SMALL_PACKAGE_BYTES
     response = await session.send(Request("PUT", path, piece, is_idempotent=True, content_type="application/octet-stream"),

@@ -78,7 +78,7 @@ Result<void> add_name(Snapshot& snapshot, const std::string& name, Part part) {
   } else if (!S_ISREG(facts.st_mode)) {
     snapshot.skipped_files.push_back(name);
     return {};
-  } else if (part == Part::state && !is_database_file(name)) {
+  } else if (part == Part::state && !is_database_file(name) && !name.starts_with("packages/chunks/")) {
     const Result<bool> is_there = hold_file(added, path);
     if (!is_there) return fail(is_there.error());
     if (!*is_there) return {};

@@ -2,7 +2,8 @@
 //
 // Nodes replace their files by renaming, under the directory's lock, and append to their logs. So it is enough to open all
 // files and note their sizes under that lock, which takes milliseconds. Services write as they like, so their data is only
-// listed here and read later. So are the databases of stores, of which SQLite gives a consistent image.
+// listed here and read later. So are the databases of stores, of which SQLite gives a consistent image, and
+// the many chunks of packages, which never change.
 #pragma once
 
 #include <filesystem>
@@ -18,7 +19,7 @@ namespace p2p::backup {
 
 struct SnapshotFile {
   Entry entry;  ///< its name is relative to the state directory
-  /// A file of the node has one of these two; one of a service or a database has neither.
+  /// A file of the node has one of these two; one of a service, a database or a chunk has neither.
   std::optional<std::string> bytes{};
   UniqueFd file{};
 };

@@ -10,24 +10,17 @@
 #include "archive/settings_file.hpp"
 #include "base/files/file_io.hpp"
 #include "base/text/toml.hpp"
+#include "cli/commands/deploy/chunk_upload.hpp"
 #include "cli/output/cells.hpp"
-#include "client/response_error.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "model/method_path.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::chrono::seconds longest_piece{60};
-
 std::size_t received_of(const Value& progress) {
   const Value& received = progress["received"];
   return received.kind() == Value::Kind::integer ? static_cast<std::size_t>(received.as_int()) : 0;
-}
-
-void show_package_progress(CliContext& cli, std::string_view step, std::size_t done, std::size_t size) {
-  cli.terminal.note(fmt::format("\r\x1b[K{} {} of {}", step, text_of_bytes(static_cast<double>(done)),
-                                text_of_bytes(static_cast<double>(std::max(done, size)))));
 }
 
 /// Creates `file` at the first piece. Not in /tmp, which is often in memory.
@@ -67,6 +60,30 @@ Result<void> check_chosen_settings(const LocalPackage& package, const std::files
   return fail(Errc::invalid_params, path + ": has no settings, so nothing would run; add a [program] table");
 }
 
+Result<void> upload_whole(CliContext& cli, PackageSender& sender, const LocalPackage& package) {
+  const std::string target = "/packages/" + package.hash;
+  const std::size_t size = package.archive.size();
+  const bool is_shown = size > package_piece;
+  Result<Value> progress = sender.send({.target = target}, longest_package_piece);
+  if (!progress && progress.error().code() != Errc::not_found) return fail(progress.error());
+  while (!progress || (*progress)["complete"] != Value(true)) {
+    const std::size_t offset = progress ? std::min(received_of(*progress), size) : 0;
+    if (is_shown) show_package_progress(cli, "uploading", offset, size);
+    Result<std::string> piece = package.archive.read(offset, package_piece);
+    if (!piece) return fail(piece.error());
+    const bool is_last_of_large = size > small_package_bytes && offset + package_piece >= size;
+    progress = sender.send({.method = "PUT",
+                            .target = fmt::format("{}?offset={}&size={}", target, offset, size),
+                            .body = *std::move(piece)},
+                           is_last_of_large ? longest_package_check : longest_package_piece);
+    if (!progress) break;
+    if ((*progress)["complete"] != Value(true) && received_of(*progress) <= offset)
+      return sender.not_stored();
+  }
+  if (is_shown) show_package_step(cli, {});
+  return progress ? Result<void>() : fail(progress.error());
+}
+
 }  // namespace
 
 std::string declared_name_problem(const LocalPackage& package, const std::string& service) {
@@ -94,23 +111,25 @@ Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::pat
   std::string bytes;
   Result<UniqueFd> spool;
   std::size_t spooled = 0;
-  const bool is_shown = cli.terminal.info().err_is_terminal;
+  ChunkCutter cutter;
   Result<Package> package =
       pack_with_settings(folder, file, [&](std::string_view piece, std::size_t expected) {
+        if (expected > package_piece) cutter.add(piece);  // a smaller package takes a single request
         if (expected <= small_package_bytes) {
           bytes.reserve(expected + package_piece);
           bytes += piece;
           return Result<void>();
         }
         spooled += piece.size();
-        if (is_shown && spooled % (4 * package_piece) < piece.size())
+        if (spooled % (4 * package_piece) < piece.size())
           show_package_progress(cli, "packing", spooled, expected);
         return spool_piece(spool, piece);
       });
-  if (is_shown && spooled > 0) cli.terminal.note("\r\x1b[K");
+  if (spooled > 0) show_package_step(cli, {});
   if (!package) return fail(package.error());
   LocalPackage packed{*std::move(package),
-                      *spool ? ArchiveFile(*std::move(spool)) : ArchiveFile(std::move(bytes))};
+                      *spool ? ArchiveFile(*std::move(spool)) : ArchiveFile(std::move(bytes)),
+                      std::move(cutter).finish()};
   if (auto checked = file.empty() ? Result<void>() : check_chosen_settings(packed, folder, file); !checked)
     return fail(checked.error());
   return packed;
@@ -146,33 +165,14 @@ std::vector<std::string> missing_code_warnings(const std::filesystem::path& fold
 }
 
 Result<void> upload_package(CliContext& cli, P2PClient& client, const LocalPackage& package) {
-  const std::string target = "/packages/" + package.hash;
-  const std::size_t size = package.archive.size();
-  const bool is_shown = cli.terminal.info().err_is_terminal && size > package_piece;
-  const bool has_limit = client.time_left().has_value();  // set by the user, for all
-  if (!has_limit) client.set_timeout(longest_piece);
-  Result<Value> progress = client.get(target);
-  if (!progress && progress.error().code() != Errc::not_found) return fail(progress.error());
-  while (!progress || (*progress)["complete"] != Value(true)) {
-    const std::size_t offset = progress ? std::min(received_of(*progress), size) : 0;
-    if (is_shown) show_package_progress(cli, "uploading", offset, size);
-    Result<std::string> piece = package.archive.read(offset, package_piece);
-    if (!piece) return fail(piece.error());
-    const bool is_last_of_large = size > small_package_bytes && offset + package_piece >= size;
-    if (!has_limit) client.set_timeout(is_last_of_large ? longest_package_check : longest_piece);
-    const Result<ClientResponse> response =
-        client.send({.method = "PUT",
-                     .target = fmt::format("{}?offset={}&size={}", target, offset, size),
-                     .body = *std::move(piece),
-                     .content_type = "application/octet-stream"});
-    progress = response ? parse_response(*response, client.address()) : fail(response.error());
-    if (!progress) break;
-    if ((*progress)["complete"] != Value(true) && received_of(*progress) <= offset)
-      return fail(Errc::unavailable,
-                  client.address() + " did not store the uploaded package; check that node's log");
+  PackageSender sender(client);
+  if (!package.chunks.empty()) {
+    const Result<bool> is_uploaded = upload_chunks(cli, sender, package);
+    if (!is_uploaded) return fail(is_uploaded.error());
+    if (*is_uploaded) return {};
+    cli.terminal.note("upload: the node runs an older p2p_admin, so the whole package is sent\n");
   }
-  if (is_shown) cli.terminal.note("\r\x1b[K");
-  return progress ? Result<void>() : fail(progress.error());
+  return upload_whole(cli, sender, package);
 }
 
 }  // namespace p2p

@@ -1,17 +1,17 @@
-// Packs a folder, uploads the package to a node in pieces, and resumes an interrupted upload. Shows the progress on a terminal.
+// Packs a folder, uploads the package to a node, and resumes an interrupted upload. Shows the progress on a terminal.
 #pragma once
 
 #include "archive/package.hpp"
 #include "cli/cli_context.hpp"
+#include "cli/commands/deploy/package_sender.hpp"
 #include "client/p2p_client.hpp"
+#include "deploy/chunks/chunk_index.hpp"
 
 namespace p2p {
 
-/// For a request during which the node reads all of a large package.
-inline constexpr std::chrono::seconds longest_package_check{300};
-
 struct LocalPackage : Package {
   ArchiveFile archive;
+  std::vector<Chunk> chunks{};  ///< empty: it is uploaded whole
 };
 
 /// Keeps a small package in memory, and a large one in an unnamed file in $TMPDIR or /var/tmp. `file` is that of --file, or empty.
