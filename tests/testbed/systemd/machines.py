@@ -268,8 +268,8 @@ class Machines:
         self._janitor = subprocess.Popen(["setsid", "--fork", sys.executable, HERE / "janitor.py", self.cgroup, self.folder],
                                          stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self._machines: list[Machine] = []
-        self._bridge = NetworkNamespace(self.cgroup / "bridge.network")
-        self._bridge.ip("link add name br0 type bridge", f"address add {NETWORK}.254/24 dev br0", "link set br0 up")
+        self.bridge = NetworkNamespace(self.cgroup / "bridge.network")
+        self.bridge.ip("link add name br0 type bridge", f"address add {NETWORK}.254/24 dev br0", "link set br0 up")
 
     def add(self, *names: str, install: bool = True, system: Path | None = None) -> list[Machine]:
         """Boots a machine for each name, at 10.77.0.1, 10.77.0.2 and so on, and installs the package."""
@@ -299,7 +299,7 @@ class Machines:
         for machine in self._machines:
             machine.power_off()
         self._janitor.communicate()
-        for network in (self._bridge, *(machine.network for machine in self._machines)):
+        for network in (self.bridge, *(machine.network for machine in self._machines)):
             network.holder.wait(10)
         assert not crashes, crashes
         assert not self.folder.exists(), f"{self.folder} could not be removed"
@@ -308,8 +308,8 @@ class Machines:
         number = len(self._machines) + 1
         machine = Machine(name, f"{NETWORK}.{number}", self.folder / name, self.cgroup / name, system)
         self._machines.append(machine)
-        self._bridge.ip(f"link add name port{number} type veth peer name eth0 netns {machine.network.holder.pid}",
-                        f"link set port{number} master br0 up")
+        self.bridge.ip(f"link add name port{number} type veth peer name eth0 netns {machine.network.holder.pid}",
+                       f"link set port{number} master br0 up")
         machine.network.ip("link set lo up", f"address add {machine.address}/24 dev eth0", "link set eth0 up",
                            f"route add default via {NETWORK}.254")
         return machine
