@@ -1,11 +1,9 @@
 """A change to a large package sends about as much as has changed, and every file arrives, whatever is killed meanwhile."""
 
 import collections
-import json
 import os
 import pathlib
 import random
-import re
 import signal
 import subprocess
 import time
@@ -191,7 +189,7 @@ class ChangedPackages(NetworkCase):
                     self.assertTrue(files_of(worker.home / "services/shop") in (old, files_of(self.app.folder)), situation)
             self.start_all()
             command.wait(120)
-            until(lambda: not re.search("running|rolling", json.dumps(self.ctl.ran_json("deploy", "ls", "shop")["rollout"])),
+            until(lambda: self.ctl.ran_json("deploy", "ls", "shop")["rollout"]["status"] in ("done", "rolled_back"),
                   lambda: self.ctl.ran("deploy", "ls").stdout, 120)
             self.deploy()
             self.check_files()

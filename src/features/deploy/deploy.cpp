@@ -221,8 +221,11 @@ PackageSources package_sources(DeployContext& node) {
     node.peers.request_text(piece_route, {.node = from, .path = hash + '/' + std::to_string(offset)},
                             std::move(done));
   };
+  // A new connection to a member with this role succeeds only if it has the certificate of a coordinator.
   network.is_coordinator = [&node](const std::string& id) {
-    return std::ranges::count(node.leadership.coordinators(), id) > 0;
+    const ClusterViewPtr view = node.peers.members();
+    const ClusterMember* const member = view->find(id);
+    return member != nullptr && member->role() == "coordinator";
   };
   network.read_index = [&node](const std::string& from, const std::string& hash, PackageSources::Done done) {
     node.peers.request_text(index_route, {.node = from, .path = hash}, std::move(done));
