@@ -70,8 +70,8 @@ class Machine:
         folder.mkdir()
         for file, text in as_files(files).items():
             (folder / file).write_text(text)
-        # A running node may remove its temporary files meanwhile.
-        done("find", self.home, "-ignore_readdir_race", "!", "-uid", self.user,
+        # A running node may remove its temporary files meanwhile, and `! -uid` would match those.
+        done("find", self.home, "-ignore_readdir_race", "(", "-uid", f"-{self.user}", "-o", "-uid", f"+{self.user}", ")",
              "-exec", "chown", "-h", f"{self.user}:{self.user}", "{}", "+")
 
     def run(self, *args, code=0, env=None):
