@@ -9,10 +9,12 @@
 #include <system_error>
 #include <vector>
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/folder_cursor.hpp"
 #include "archive/ignore_rules.hpp"
 #include "archive/libarchive.hpp"
 #include "archive/settings_file.hpp"
@@ -59,42 +61,51 @@ class Collector {
 
  private:
   Result<void> list(const std::string& inside) {
-    std::error_code error;
-    fs::directory_iterator entry(folder_ / inside, error);
-    for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
-      const std::string name = entry->path().filename().native();
-      if (name == deployed_mark) continue;
-      if (auto added = add(inside.empty() ? name : inside + '/' + name, entry->path()); !added) return added;
+    const fs::path path = folder_ / inside;
+    const std::unique_ptr<DIR, int (*)(DIR*)> open(::opendir(path.c_str()), &::closedir);
+    while (open != nullptr) {
+      errno = 0;
+      const dirent* const entry =
+          ::readdir(open.get());  // NOLINT(concurrency-mt-unsafe): the stream is our own
+      if (entry == nullptr && errno == 0) return {};
+      if (entry == nullptr) break;
+      const std::string name = entry->d_name;
+      if (name == "." || name == ".." || name == deployed_mark) continue;
+      if (auto added = add(inside.empty() ? name : inside + '/' + name, {::dirfd(open.get()), name.c_str()});
+          !added)
+        return added;
     }
-    if (error) return refused(folder_ / inside, "cannot be read: " + error.message());
-    return {};
+    return refused(path, "cannot be read: " + reason(errno));
   }
 
-  Result<void> add(const std::string& path, const fs::path& file) {
+  Result<void> add(const std::string& path, FolderCursor::Place place) {
     struct stat facts{};
-    if (::lstat(file.c_str(), &facts) != 0)  // ENOENT: it has been deleted meanwhile
-      return errno == ENOENT ? Result<void>() : refused(file, "cannot be read: " + reason(errno));
+    if (::fstatat(place.parent, place.name, &facts, AT_SYMLINK_NOFOLLOW) != 0) {
+      const int error = errno;  // ENOENT: it has been deleted meanwhile
+      return error == ENOENT ? Result<void>() : refused(folder_ / path, "cannot be read: " + reason(error));
+    }
     const mode_t type = facts.st_mode & S_IFMT;
     if (auto checked = rules_.check_windows_paths(path, type == S_IFDIR); !checked)
       return refused(folder_ / ".deployignore", checked.error().message());
     if (type == S_IFSOCK || rules_.ignores(path, type == S_IFDIR) ||
-        (type == S_IFDIR && is_virtual_environment(file))) {
+        (type == S_IFDIR && is_virtual_environment(folder_ / path))) {
       left_out_.push_back(type == S_IFDIR ? path + '/' : path);
       return {};
     }
     if (type != S_IFREG && type != S_IFDIR && type != S_IFLNK)
-      return refused(file, "is neither a file nor a folder; remove it, or list it in .deployignore");
+      return refused(folder_ / path,
+                     "is neither a file nor a folder; remove it, or list it in .deployignore");
     if (items_.size() >= max_package_files)
       return too_much(folder_, std::to_string(max_package_files) + " files");
     if (const std::string problem = path_problem(path); !problem.empty())
-      return refused(file, problem + "; move it, or list it in .deployignore");
+      return refused(folder_ / path, problem + "; move it, or list it in .deployignore");
     items_.push_back({path, type, package_mode(facts.st_mode)});
     if (type == S_IFREG) items_.back().size = static_cast<std::size_t>(facts.st_size);
     if (type == S_IFDIR) return list(path);
     if (type != S_IFLNK) return {};
     std::error_code error;
-    items_.back().content = fs::read_symlink(file, error).native();
-    return error ? refused(file, "cannot be read: " + error.message()) : Result<void>();
+    items_.back().content = fs::read_symlink(folder_ / path, error).native();
+    return error ? refused(folder_ / path, "cannot be read: " + error.message()) : Result<void>();
   }
 
   /// A link must lead to something in the package, by a path that is right on other machines too.
@@ -158,18 +169,17 @@ class ArchiveWriter {
     libarchive.write_open(archive_.get(), &pending_, nullptr, append, nullptr);
   }
 
-  /// Sets the size and the content of a file's `item`.
-  Result<void> add(PackageEntry& item, const fs::path& path) {
+  /// Sets the size and the content of a file's `item`. `path` is for errors.
+  Result<void> add(PackageEntry& item, FolderCursor::Place place, const std::string& path) {
     if (item.type != S_IFREG) return add_header(item, path);
-    const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    const UniqueFd file(::openat(place.parent, place.name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     struct stat facts{};
     if (!file || ::fstat(file.get(), &facts) != 0) return refused(path, "cannot be read: " + reason(errno));
     item.size = static_cast<std::size_t>(facts.st_size);
     if (auto added = add_header(item, path); !added) return added;
     Sha256 sum;
     for (std::size_t offset = 0; offset < item.size;) {
-      const auto piece =
-          read_at(file.get(), offset, std::min(piece_bytes, item.size - offset), path.native());
+      const auto piece = read_at(file.get(), offset, std::min(piece_bytes, item.size - offset), path);
       if (!piece) return fail(piece.error());
       if (piece->empty()) return refused(path, "was changed while it was packed; try again");
       if (libarchive.write_data(archive_.get(), piece->data(), piece->size()) != std::ssize(*piece))
@@ -190,7 +200,7 @@ class ArchiveWriter {
  private:
   static constexpr std::size_t piece_bytes = std::size_t{64} * 1024;
 
-  Result<void> add_header(const PackageEntry& item, const fs::path& path) {
+  Result<void> add_header(const PackageEntry& item, const std::string& path) {
     const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(libarchive.entry_new(),
                                                                          libarchive.entry_free);
     libarchive.entry_set_pathname(entry.get(), item.path.c_str());
@@ -248,9 +258,9 @@ PackageEntry entry_of_folder(const fs::path& folder) {
   return {.mode = package_mode(facts.st_mode)};
 }
 
-Result<void> hash_file(const UniqueFd& open_folder, const fs::path& folder, PackageEntry& entry) {
-  const UniqueFd file(
-      ::openat(open_folder.get(), entry.path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+Result<void> hash_file(FolderCursor& cursor, const fs::path& folder, PackageEntry& entry) {
+  const auto [parent, name] = cursor.find(entry.path);
+  const UniqueFd file(::openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (const int error = errno; !file) return refused(folder / entry.path, "cannot be read: " + reason(error));
   Result<std::string> digest = sha256_of_file(file.get(), entry.size, entry.path);
   if (!digest) return fail(digest.error());
@@ -274,24 +284,28 @@ Result<Package> pack_entries(const fs::path& folder, const std::string& settings
   if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
   const Result<std::size_t> expected = expected_size(folder, *items);
   if (!expected) return fail(expected.error());
+  const bool needs_hash = !sink || entries == nullptr;
   Sha256 sum;
   const auto output = [&](std::string_view piece) -> Result<void> {
     package.size += piece.size();
     if (package.size > max_package_bytes) return too_much(folder, "1 GiB");
-    sum.add(piece);
+    if (needs_hash) sum.add(piece);
     return sink ? sink(piece, *expected) : Result<void>();
   };
   ArchiveWriter writer(output, entries != nullptr);
+  FolderCursor cursor(folder);
+  const std::string prefix = folder / "";
   for (PackageEntry& item : *items) {
     const bool is_settings = item.path == packed_settings;
-    if (auto added = writer.add(item, is_settings ? *settings : folder / item.path); !added)
-      return fail(added.error());
+    const Result<void> added = is_settings ? writer.add(item, {AT_FDCWD, settings->c_str()}, *settings)
+                                           : writer.add(item, cursor.find(item.path), prefix + item.path);
+    if (!added) return fail(added.error());
     if (item.type != S_IFDIR) ++package.file_count;
     const std::string& source = is_settings ? settings_file : item.path;
     if ((item.mode & S_IROTH) == 0) package.private_paths.push_back(source);
   }
   if (auto finished = writer.finish(); !finished) return fail(finished.error());
-  package.hash = hex(as_text(sum.finish()));
+  if (needs_hash) package.hash = hex(as_text(sum.finish()));
   if (items->size() > small_package_files) count_large_buffer_freed();
   if (entries == nullptr) return package;
   if (items->front().path != ".") items->emplace(items->begin());
@@ -313,13 +327,13 @@ Result<std::vector<PackageEntry>> list_folder_entries(const fs::path& folder,
   Result<std::vector<PackageEntry>> entries = Collector(folder, left_out).collect();
   if (!entries) return entries;
   if (auto size = expected_size(folder, *entries); !size) return fail(size.error());
-  const UniqueFd open(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  FolderCursor cursor(folder);
   for (PackageEntry& entry : *entries) {
     if (entry.type != S_IFREG) continue;
     const auto found = std::ranges::lower_bound(known, entry.path, {}, &PackageEntry::path);
     if (found != known.end() && found->path == entry.path)
       entry.content = found->content;
-    else if (auto hashed = hash_file(open, folder, entry); !hashed)
+    else if (auto hashed = hash_file(cursor, folder, entry); !hashed)
       return fail(hashed.error());
   }
   entries->insert(entries->begin(), entry_of_folder(folder));

@@ -67,7 +67,8 @@ using PackageSink = std::function<Result<void>(std::string_view piece, std::size
 /// Packs the folder of a service. Left out are `__pycache__`, `.git`, logs, virtual environments, files of editors, and
 /// what `.deployignore` names (ignore_rules.hpp). Errors name the file: a symbolic link that leads out of the folder or
 /// nowhere, a file that cannot be read, or too much of them.
-/// Without a `sink`, the archive is only hashed. `entries` receives what `list_package` would return.
+/// Without a `sink`, the archive is only hashed. `entries` receives what `list_package` would return. With
+/// both, the package has no `hash`, since the entries identify it.
 [[nodiscard]] Result<Package> pack_folder(const std::filesystem::path& folder, const PackageSink& sink = {},
                                           std::vector<PackageEntry>* entries = nullptr);
 

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/folder_cursor.hpp"
 #include "archive/package.hpp"
 #include "archive/package_listing.hpp"
 #include "archive/package_reader.hpp"
@@ -22,11 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Paths are resolved from here, which spares the kernel the way to the folder for each file.
-struct OpenFolder {
-  explicit OpenFolder(const fs::path& folder)
-      : path(folder), descriptor(::open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {}
-
+struct TargetFolder {
   /// Reads errno.
   [[nodiscard]] std::unexpected<Error> failure(const PackageEntry& entry, std::string_view what) const {
     const int error = errno;
@@ -36,39 +33,38 @@ struct OpenFolder {
   }
 
   fs::path path;
-  UniqueFd descriptor;
+  FolderCursor cursor{path};
 };
 
 /// Modes are set explicitly: a node loads no files that others can write, and the umask may take too much.
-Result<void> unpack_folders(const std::vector<PackageEntry>& entries, const OpenFolder& folder) {
+Result<void> unpack_folders(const std::vector<PackageEntry>& entries, TargetFolder& folder) {
   for (const PackageEntry& entry : entries) {
     if (entry.type != S_IFDIR) continue;
-    const char* const name = entry.path.empty() ? "." : entry.path.c_str();
-    if (!entry.path.empty() && ::mkdirat(folder.descriptor.get(), name, S_IRWXU) != 0)
-      return folder.failure(entry, "mkdir");
-    if (::fchmodat(folder.descriptor.get(), name, entry.mode, 0) != 0) return folder.failure(entry, "chmod");
+    const auto [parent, name] = folder.cursor.find(entry.path);
+    if (!entry.path.empty() && ::mkdirat(parent, name, S_IRWXU) != 0) return folder.failure(entry, "mkdir");
+    if (::fchmodat(parent, name, entry.mode, 0) != 0) return folder.failure(entry, "chmod");
   }
   return {};
 }
 
 /// Gives an equal file of the earlier folder a second name. False if it is not exactly what unpacking would make, or the
 /// file system has no hard links.
-bool link_equal_file(const PackageEntry& entry, std::span<const PackageEntry> earlier, const OpenFolder& from,
-                     const OpenFolder& to) {
+bool link_equal_file(const PackageEntry& entry, std::span<const PackageEntry> earlier, FolderCursor& from,
+                     FolderCursor& to) {
   const auto found = std::ranges::lower_bound(earlier, entry.path, {}, &PackageEntry::path);
   if (found == earlier.end() || *found != entry) return false;
-  const char* const name = entry.path.c_str();
+  const FolderCursor::Place source = from.find(entry.path), target = to.find(entry.path);
   struct stat facts{};
-  return ::fstatat(from.descriptor.get(), name, &facts, AT_SYMLINK_NOFOLLOW) == 0 &&
+  return ::fstatat(source.parent, source.name, &facts, AT_SYMLINK_NOFOLLOW) == 0 &&
          facts.st_mode == (S_IFREG | entry.mode) && facts.st_uid == ::geteuid() && facts.st_nlink == 1 &&
          std::cmp_equal(facts.st_size, entry.size) &&
-         ::linkat(from.descriptor.get(), name, to.descriptor.get(), name, 0) == 0;
+         ::linkat(source.parent, source.name, target.parent, target.name, 0) == 0;
 }
 
-Result<void> write_entry(PackageReader& reader, const PackageEntry& entry, const OpenFolder& folder) {
+Result<void> write_entry(PackageReader& reader, const PackageEntry& entry, TargetFolder& folder) {
   if (auto found = reader.advance_to(entry); !found) return found;
-  const UniqueFd file(::openat(folder.descriptor.get(), entry.path.c_str(),
-                               O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
+  const auto [parent, name] = folder.cursor.find(entry.path);
+  const UniqueFd file(::openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return folder.failure(entry, "open");
   const std::string path = folder.path.native() + '/' + entry.path;
   const auto write = [&](std::string_view piece) { return write_all(file.get(), piece, path); };
@@ -79,13 +75,13 @@ Result<void> write_entry(PackageReader& reader, const PackageEntry& entry, const
 
 /// Returns the files that it has written. The parts of the archive that hold the others are not read.
 Result<std::vector<std::string>> unpack_files(const ArchiveFile& archive, const PackageListing& listing,
-                                              const OpenFolder& folder, const EarlierFiles& earlier) {
-  const OpenFolder earlier_folder(earlier.folder);
+                                              TargetFolder& folder, const EarlierFiles& earlier) {
+  FolderCursor earlier_folder(earlier.folder);
   std::vector<std::string> written;
   std::optional<PackageReader> reader;
   for (const PackageListing::File& file : listing.files) {
     const PackageEntry& entry = listing.entries[file.entry];
-    if (link_equal_file(entry, earlier.entries, earlier_folder, folder)) {
+    if (link_equal_file(entry, earlier.entries, earlier_folder, folder.cursor)) {
       reader.reset();
       continue;
     }
@@ -124,8 +120,8 @@ Result<std::vector<std::string>> unpack_changes(const ArchiveFile& archive, cons
   const PackageListing& listing = **listed;
   if (listing.unpacked_bytes > small_package_bytes)
     if (auto room = check_room_for_package(folder, listing.unpacked_bytes); !room) return fail(room.error());
-  const OpenFolder open(folder);
-  if (!open.descriptor) return system_failure(folder.native(), "open");
+  TargetFolder open{folder};
+  if (!open.cursor.is_open()) return system_failure(folder.native(), "open");
   if (auto made = unpack_folders(listing.entries, open); !made) return fail(made.error());
   Result<std::vector<std::string>> written = unpack_files(archive, listing, open, earlier);
   if (!written) return written;

@@ -144,7 +144,8 @@ bool ServicesFolder::is_settled(Folder& at, const FolderListing& listing) {
       std::chrono::duration_cast<std::chrono::milliseconds>(loop_.clock().wall() - listing.newest);
   const bool writing = watch_ && watch_->is_being_written(at.name);
   const bool delay_exceeded = now - at.unsettled_since > max_settle_delay;
-  if (!writing && (age >= need || now - at.listed_at >= need || delay_exceeded)) {
+  // A deployment installs a complete folder.
+  if (!writing && (at.is_installed || age >= need || now - at.listed_at >= need || delay_exceeded)) {
     at.unsettled_since = {};
     return true;
   }

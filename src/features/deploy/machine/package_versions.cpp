@@ -105,6 +105,7 @@ void PackageVersions::run_next() {
   run_on_pool(loop_, alive_, std::move(work), [this, task = std::move(task)](Outcome outcome) mutable {
     busy_ = false;
     ++tasks_done_;
+    if (outcome.change && outcome.change->was_changed) changed_at_ = loop_.clock().now();
     for (Installed& now : outcome.installed) {
       const auto before = std::ranges::find(installed_, now.service, &Installed::service);
       const bool is_new = now.service == task.service && outcome.change;
@@ -150,8 +151,9 @@ void PackageVersions::report(const Task& task, const ServiceFolders::Change& cha
 }
 
 void PackageVersions::look() {
-  if (busy_) {  // an installation links and unlinks the files, so they would all seem to have changed
-    look_timer_ = loop_.post_at(loop_.clock().now() + look_interval, [this] { look(); });
+  // During an installation, all linked files would seem to have changed. After it, the new version's start comes first.
+  if (const Instant now = loop_.clock().now(); busy_ || now < changed_at_ + look_interval) {
+    look_timer_ = loop_.post_at((busy_ ? now : changed_at_) + look_interval, [this] { look(); });
     return;
   }
   if (std::exchange(tasks_at_look_, tasks_done_) != tasks_done_)

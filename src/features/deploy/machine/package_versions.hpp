@@ -79,6 +79,7 @@ class PackageVersions final : public ServiceVersions {
   std::shared_ptr<EditCaches> edit_caches_ =
       std::make_shared<EditCaches>();  // only `look` uses it, on the pool
   std::uint64_t tasks_done_ = 0, tasks_at_look_ = 0;
+  Instant changed_at_ = Instant::min();          // of the last installation or removal
   std::map<std::string, std::string> reported_;  // service -> package
   std::deque<Task> tasks_;
   bool busy_ = false;
