@@ -51,6 +51,7 @@ class Trial:
         self.costs: dict[tuple[str, str], list[Cost]] = defaultdict(list)
         self.changes = 0
         self.log_in()
+        self.disk_at_start = self.worker_disk_bytes()
         self.write_application(variant)
         if variant.round_trip_ms:
             self.move_laptop_away(stack, variant.round_trip_ms)
@@ -130,14 +131,17 @@ class Trial:
         self.laptop.run(f"sed -i '1i // change {self.changes}' $(ls {FOLDER}/0/*.hpp | sed -n {self.changes * 13}p)")
         self.turn(UPDATE)
 
-    def disk_in_folders(self) -> float:
-        """All that a worker keeps for p2p_admin, including files that are open but have no name."""
-        self.wait_until_idle()
+    def worker_disk_bytes(self) -> int:
+        """All that the first worker has written, but for rsync's copy. Files that are open but have no name count too."""
         worker = self.workers[0]
-        named = worker.run("du -sc -B1 /var/lib/p2p_admin* /var/cache/p2p_admin* | tail -1", code=None).out.split()[0]
+        disk = self.machines.folder / worker.name / "disk"
+        named = subprocess.check_output(["du", "-s", "-B1", f"--exclude={disk}/srv/shop", disk])
         unnamed = worker.run("find /proc/[0-9]*/fd -lname '*.archive-* (deleted)' -exec stat -L -c '%i %s' {} +", code=None).out
-        used = int(named) + sum(int(line.split()[1]) for line in set(unnamed.splitlines()))
-        return used / int(self.laptop.run(f"du -s -B1 {FOLDER}").out.split()[0])
+        return int(named.split()[0]) + sum(int(line.split()[1]) for line in set(unnamed.splitlines()))
+
+    def disk_in_folders(self) -> float:
+        self.wait_until_idle()
+        return (self.worker_disk_bytes() - self.disk_at_start) / int(self.laptop.run(f"du -s -B1 {FOLDER}").out.split()[0])
 
 
 def report(trial: Trial, variant: Variant) -> dict[str, Any]:

@@ -1,5 +1,6 @@
 #include "cli/commands/deploy/chunk_upload.hpp"
 
+#include <future>
 #include <span>
 
 #include <fmt/format.h>
@@ -37,6 +38,11 @@ class ChunkUpload {
   }
 
  private:
+  struct Batch {
+    std::string bytes;
+    std::size_t chunks = 0;
+  };
+
   static std::string shown(std::size_t bytes) { return text_of_bytes(static_cast<double>(bytes)); }
   static bool is_unknown_route(const Error& error) {
     return error.code() == Errc::not_found || error.code() == Errc::method_not_allowed;
@@ -64,32 +70,38 @@ class ChunkUpload {
     return missing;
   }
 
+  /// Another thread compresses the next batch while one is being sent.
   Result<void> send_chunks(std::span<const Chunk> chunks) {
     std::size_t total = new_bytes_;
     for (const Chunk& chunk : chunks) total += chunk.size;
-    while (!chunks.empty()) {
+    Result<Batch> batch = make_batch(chunks);
+    while (batch && batch->chunks > 0) {
       show_package_progress(cli_, "uploading", new_bytes_, total);
-      Result<std::string> batch = take_batch(chunks);
-      if (!batch) return fail(batch.error());
-      sent_bytes_ += batch->size();
-      const Result<Value> stored = sender_.send(
-          {.method = "PUT", .target = "/package-chunks", .body = *std::move(batch)}, longest_package_piece);
+      for (const Chunk& chunk : chunks.first(batch->chunks)) new_bytes_ += chunk.size;
+      sent_bytes_ += batch->bytes.size();
+      chunks = chunks.subspan(batch->chunks);
+      auto next =
+          std::async(std::launch::async | std::launch::deferred, &ChunkUpload::make_batch, this, chunks);
+      const Result<Value> stored =
+          sender_.send({.method = "PUT", .target = "/package-chunks", .body = std::move(batch->bytes)},
+                       longest_package_piece);
       if (!stored) return fail(stored.error());
+      batch = next.get();
     }
-    return {};
+    return batch ? Result<void>() : fail(batch.error());
   }
 
-  /// Removes its chunks from `chunks`.
-  Result<std::string> take_batch(std::span<const Chunk>& chunks) {
-    std::string batch;
-    for (std::size_t count = 0;
-         !chunks.empty() && count < max_batch_chunks && batch.size() < full_batch_bytes; ++count) {
-      const Result<std::string> bytes = package_.archive.read(chunks.front().offset, chunks.front().size);
-      const Result<std::string> frame = bytes ? codec_.compress(*bytes) : bytes;
+  /// Of the first of `chunks`.
+  [[nodiscard]] Result<Batch> make_batch(std::span<const Chunk> chunks) const {
+    ChunkCodec codec;
+    Batch batch;
+    for (const Chunk& chunk : chunks) {
+      if (batch.chunks == max_batch_chunks || batch.bytes.size() >= full_batch_bytes) break;
+      const Result<std::string> bytes = package_.archive.read(chunk.offset, chunk.size);
+      const Result<std::string> frame = bytes ? codec.compress(*bytes) : bytes;
       if (!frame) return fail(frame.error());
-      add_to_batch(batch, *frame);
-      new_bytes_ += bytes->size();
-      chunks = chunks.subspan(1);
+      add_to_batch(batch.bytes, *frame);
+      ++batch.chunks;
     }
     return batch;
   }
@@ -97,7 +109,6 @@ class ChunkUpload {
   CliContext& cli_;
   PackageSender& sender_;
   const LocalPackage& package_;
-  ChunkCodec codec_;
   std::size_t new_bytes_ = 0, sent_bytes_ = 0;  // before and after compression
 };
 
