@@ -4,6 +4,7 @@ The machines have a real systemd. Both tools open new connections, and serve bot
 of the whole command: it ends when both new copies are healthy and the old ones have ended. rsync starts nothing, and does not
 wait for the disk. After every turn, the files are compared with the laptop's. Bytes are those of the network interfaces."""
 import contextlib
+import re
 import shutil
 import statistics
 import subprocess
@@ -18,7 +19,7 @@ from program_sides import Machine, Machines, wait_for, write_program
 from testbed.systemd import images
 
 BOOST, FOLDER, MIB = Path("/usr/include/boost"), "/root/shop", 1024 * 1024
-UPDATES = 10
+UPDATES, EDIT_CHECK_SECONDS = 10, 5
 FIRST, UPDATE = "first deployment", "one changed line"
 DIGEST = "find . -type f ! -name .deployed -print0 | LC_ALL=C sort -z | xargs -0 cksum | sha256sum"
 
@@ -27,7 +28,7 @@ class Variant(NamedTuple):
     title: str
     isolation: str = "account"
     round_trip_ms: int = 0
-    trees: int = 1   # copies of the headers
+    trees: int = 1   # copies of the headers, each with other names in its code
 
 
 VARIANTS = {"account": Variant("with its own account"),
@@ -38,7 +39,7 @@ VARIANTS = {"account": Variant("with its own account"),
 
 class Cost(NamedTuple):
     seconds: float
-    cpu_seconds: float   # of all machines
+    cpu_seconds: float   # of all machines, until they are idle again
     laptop_mib: float    # sent
     worker_mib: float    # received by the worker that got more
 
@@ -49,7 +50,7 @@ class Trial:
         self.ctl, *self.workers = self.machines.cluster(workers=2)
         self.laptop, = self.machines.add("laptop")
         self.costs: dict[tuple[str, str], list[Cost]] = defaultdict(list)
-        self.changes = 0
+        self.changes, self.deployed_at = 0, 0.0
         self.log_in()
         self.disk_at_start = self.worker_disk_bytes()
         self.write_application(variant)
@@ -70,7 +71,8 @@ class Trial:
                       f'isolation = "{variant.isolation}"')
         headers = subprocess.check_output(["tar", "-c", "-C", BOOST, "."])
         for number in range(variant.trees):
-            self.laptop.run(f"mkdir {FOLDER}/{number} && tar -x -C {FOLDER}/{number}", headers)
+            distinct = re.sub(rb"(?<=[ <(:])boost(?=[:/])|BOOST", b"tree%d" % number, headers) if number else headers
+            self.laptop.run(f"mkdir {FOLDER}/{number} && tar -x -C {FOLDER}/{number}", distinct)
         if variant.trees > 1:
             self.laptop.run(f"rm -r {FOLDER}/1/spirit")   # to stay below 100,000 entries
 
@@ -93,11 +95,12 @@ class Trial:
         return [time.monotonic(), cpu_seconds, mib(self.laptop, 8), *(mib(worker, 0) for worker in self.workers)]
 
     def wait_until_idle(self) -> None:
-        """No turn pays for what the one before has left to do."""
+        """No turn pays for what the one before has left to do, such as the check for edits that follows an installation."""
         def is_idle() -> bool:
             before = self.counters()[1]
             time.sleep(1)
-            return self.counters()[1] - before < 0.1
+            return self.counters()[1] - before < 0.15
+        time.sleep(max(0, self.deployed_at + EDIT_CHECK_SECONDS - time.monotonic()))
         wait_for("idle machines", is_idle, 600)
         self.laptop.run("sync -f /root", seconds=600)
 
@@ -105,8 +108,11 @@ class Trial:
         self.wait_until_idle()
         before = self.counters()
         self.laptop.run(command, seconds=1800)
-        seconds, cpu_seconds, sent, *received = (after - first for after, first in zip(self.counters(), before))
-        self.costs[work, tool].append(Cost(seconds, cpu_seconds, sent, max(received)))
+        seconds, _, sent, *received = (after - first for after, first in zip(self.counters(), before))
+        if tool == "p2p_admin":
+            self.deployed_at = time.monotonic()
+        self.wait_until_idle()
+        self.costs[work, tool].append(Cost(seconds, self.counters()[1] - before[1], sent, max(received)))
 
     def turn(self, work: str) -> None:
         self.timed(work, "p2p_admin", f"p2p_admin deploy {FOLDER} --role worker --batch 100% --healthy-for 0s --yes")

@@ -197,7 +197,7 @@ class Downgrade:
             "cannot install these services on another machine or roll them back, until you deploy them again":
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if any((self.state / "packages" / f"{package}.index").exists()
-                        for package in [row.get("package"), *row.get("previous", [])])],
+                        for package in [row.get("package"), *row.get("previous", []), *row.get("canaries", {}).values()])],
             "does not roll back the versions on trial of these services":
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if row.get("rollout", {}).get("on_trial")],

@@ -115,6 +115,22 @@ class Chunks(NodeCase):
         self.assertFalse(self.node.get(f"/packages/{'1' * 64}").json["complete"])
 
 
+class InterruptedStart(NodeCase):
+    def test_a_service_starts_again_after_a_change_that_leaves_its_code_the_same(self):
+        begun, released = self.node.folders.path / "begun", self.node.folders.path / "released"
+        waits = f"""import os, time
+print(os.getpid(), file=open({str(begun)!r}, "a"), flush=True)
+while not os.path.exists({str(released)!r}):
+    time.sleep(0.02)
+"""
+        self.node.folders.put("web", {"main.py": waits.encode() + SERVICE % 1})
+        until(begun.exists, self.node.log, 60)
+        (self.node.folders.services / "web/main.py").touch()
+        until(lambda: len(begun.read_text().split()) == 2, self.node.log, 60)
+        released.touch()
+        self.node.wait_call("web/version", wanted=1)
+
+
 class SharedFolder(ClusterCase):
     """Two nodes of one machine, with one services folder."""
 

@@ -145,6 +145,7 @@ class Batches(ApplyCase):
         cases = (("access", [user_part("cy", invite=True)], "no credentials"),
                  ("access", [user_part("cy", dry_run=True)], "dry_run"),
                  ("access", [user_part("cy", rol="admin")], "rol"),
+                 ("access", [user_part("cy", claim_value="cy@example.com")], "claim_value"),
                  ("access", [variables("A")], "cannot have requests to /vars"),
                  ("access", [user_part(f"n{n}") for n in range(1001)], "parts"),
                  ("vars", [variables("A"), variables("B", nodes=["db"])], "may differ only"),
@@ -154,6 +155,8 @@ class Batches(ApplyCase):
                 response = self.post("/batch/" + name, *parts)
                 self.assertEqual(response.status, 422)
                 self.assertIn(words, response.json["detail"])
+        with self.nothing_written():
+            self.assertEqual(self.post("/batch/access?if_match=absent", user_part("cy")).status, 400)
 
 
 if __name__ == "__main__":

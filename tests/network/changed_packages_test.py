@@ -121,7 +121,8 @@ class ChangedPackages(NetworkCase):
         self.assertLess(self.cost_of(self.deploy), 1)
         self.app.change_line()
         done("cp", "-r", ROOT / "sdk/client/p2p_client", self.laptop.home)
-        self.assertLess(self.cost_of(lambda: self.assertEqual(self.laptop.tool("/usr/bin/python3", "-c", PYTHON), (0, ""))), 1)
+        python = ("/usr/bin/python3", "-Wignore", "-c", PYTHON)
+        self.assertLess(self.cost_of(lambda: self.assertEqual(self.laptop.tool(*python), (0, ""))), 1)
         for machine in self.ctl, *self.workers:
             stored = sum(path.stat().st_size for path in (machine.state / "packages").rglob("*") if path.is_file())
             self.assertLess(stored, 1.3 * sum(len(content or b"") for _, content in first.values()), "four versions")

@@ -38,6 +38,9 @@ BatchParts parts_of_batch(const ChangeCall& call) {
 
 /// change_route writes the start record of the first part.
 Result<void> prepare_batch(const BatchReader& reader, BatchRequest& request, ChangeCall& call) {
+  // Other routes without parameters ignore their query, but a condition there must not get lost.
+  if (auto query = Query::parse(call.request.http.query, call.request.route->query); !query)
+    return fail(query.error());
   for (BatchPart& part : request.parts) part.event = call.event;
   Result<BatchStart> start = reader(request.parts, call);
   if (!start) return fail(start.error());

@@ -189,8 +189,14 @@ class ArchiveWriter {
       offset += piece->size();
     }
     if (hashes_files_) item.content = as_text(sum.finish());
+    if (struct stat after{}; ::fstat(file.get(), &after) != 0 || after.st_size != facts.st_size ||
+                             after.st_mtim.tv_sec != facts.st_mtim.tv_sec ||
+                             after.st_mtim.tv_nsec != facts.st_mtim.tv_nsec)
+      changed_paths_.push_back(item.path);
     return {};
   }
+
+  [[nodiscard]] const std::vector<std::string>& changed_paths() const noexcept { return changed_paths_; }
 
   Result<void> finish() {
     libarchive.write_close(archive_.get());
@@ -227,6 +233,7 @@ class ArchiveWriter {
 
   Output output_;
   bool hashes_files_;
+  std::vector<std::string> changed_paths_;
   std::string pending_;
   std::unique_ptr<archive, int (*)(archive*)> archive_;
 };
@@ -305,6 +312,7 @@ Result<Package> pack_entries(const fs::path& folder, const std::string& settings
     if ((item.mode & S_IROTH) == 0) package.private_paths.push_back(source);
   }
   if (auto finished = writer.finish(); !finished) return fail(finished.error());
+  package.changed_paths = writer.changed_paths();
   if (needs_hash) package.hash = hex(as_text(sum.finish()));
   if (items->size() > small_package_files) count_large_buffer_freed();
   if (entries == nullptr) return package;

@@ -38,6 +38,7 @@ struct Package {
   std::vector<std::string> private_paths{};  ///< files and folders that other users may not read
   std::size_t file_count = 0;                ///< files and links
   std::vector<std::string> left_out{};  ///< sorted; a folder ends with '/' and stands for all that is in it
+  std::vector<std::string> changed_paths{};  ///< files that were written while they were read
 };
 
 /// A file, folder or symbolic link of a package.

@@ -230,9 +230,9 @@ PackageSources package_sources(DeployContext& node) {
   network.read_index = [&node](const std::string& from, const std::string& hash, PackageSources::Done done) {
     node.peers.request_text(index_route, {.node = from, .path = hash}, std::move(done));
   };
-  network.read_chunks = [&node](const std::string& from, const std::string& hash,
-                                std::vector<std::string> names, PackageSources::Done done) {
-    Value body{{"chunks", Array(names.begin(), names.end())}};
+  network.read_chunks = [&node](const std::string& from, const std::string& hash, const ChunkRequest& request,
+                                PackageSources::Done done) {
+    Value body{{"index", request.index}, {"chunks", Array(request.numbers.begin(), request.numbers.end())}};
     node.peers.request_text(chunks_route, {.node = from, .path = hash, .body = std::move(body)},
                             std::move(done));
   };
@@ -247,7 +247,7 @@ class DeployFeature final : public Feature {
         versions_(node.loop, node.log, ServiceFolders(node.config.services_dir), store, package_sources(node),
                   version_hooks()),
         packages_(node.loop, store, versions_.fetches(),
-                  [this](std::string_view to, std::string_view hash) { return may_download(to, hash); }),
+                  [this](const Caller& to, std::string_view hash) { return may_download(to, hash); }),
         data_(node),
         keeper_(node.loop, node.log, versions_,
                 {.loaded = std::bind_front(&loaded_copy, std::ref(node), std::cref(data_)),
@@ -302,7 +302,7 @@ class DeployFeature final : public Feature {
     }
     data_ledger_.tick();
     releases_.keep();
-    if (!node_.leadership.other_coordinators().empty()) replicas_.keep(needed_packages(table_.snapshot()));
+    if (node_.leadership.signer().may_sign()) replicas_.keep(needed_packages(table_.snapshot()));
   }
   void cluster_changed(const ClusterViewPtr& view, std::span<const std::string_view>) override {
     fleet_.cluster_changed(*view);
@@ -342,8 +342,10 @@ class DeployFeature final : public Feature {
   }
 
   /// Whether that member of the cluster may download the package.
-  [[nodiscard]] bool may_download(std::string_view node, std::string_view package) const {
-    if (std::ranges::count(node_.leadership.coordinators(), node) > 0) return true;  // they keep replicas
+  [[nodiscard]] bool may_download(const Caller& asking, std::string_view package) const {
+    // Coordinators keep replicas. The certificate of a worker does not have this scope.
+    if (node_.leadership.is_networked() && asking.has_scope("admin:services")) return true;
+    const std::string& node = asking.subject;
     const ClusterViewPtr view = node_.peers.members();
     const ClusterMember* const member = view->find(node);
     if (member == nullptr) return false;

@@ -77,7 +77,7 @@ struct ServiceSettings {
   struct Restart {
     int max_failures = 5;
     std::chrono::milliseconds window{60'000};       ///< plus the time that the starts themselves may take
-    bool counts_failures = true;                    ///< false in a debugger: each is treated as the first
+    bool counts_failures = true;                    ///< false in a debugger: the pause never grows
     std::chrono::milliseconds if_unhealthy_for{0};  ///< 0: an unhealthy copy is not restarted
     [[nodiscard]] bool operator==(const Restart&) const = default;
   };

@@ -15,6 +15,8 @@
 #include "hosting/environments/environment_cleaner.hpp"
 #include "hosting/folder/main_files.hpp"
 #include "hosting/folder/misnamed_files.hpp"
+#include "hosting/folder/open_beneath.hpp"
+#include "hosting/folder/running_installation.hpp"
 #include "hosting/libraries/library.hpp"
 #include "hosting/services_folder.hpp"
 #include "hosting/settings/misplaced_settings.hpp"
@@ -62,7 +64,14 @@ void ServicesFolder::start_listing(const std::string& name) {
   }
   at->listing = Listing::running;
   run_on_pool(
-      loop_, alive_, [services = settings_.services_dir, name] { return list_service(services, name); },
+      loop_, alive_,
+      [services = settings_.services_dir, name] {
+        if (!is_being_installed(open_folder(services), name)) return list_service(services, name);
+        FolderListing unread;
+        unread.name = name;
+        unread.is_being_installed = true;
+        return unread;
+      },
       [this](FolderListing listing) {
         Folder* seen = find_or_add(listing.name);
         if (seen == nullptr) return;
@@ -75,6 +84,11 @@ void ServicesFolder::start_listing(const std::string& name) {
 void ServicesFolder::on_listing(FolderListing listing) {
   Folder* at = find_or_add(listing.name);
   if (at == nullptr || listing.unknown || at->adopting) return;
+  if (listing.is_being_installed) {
+    if (at->timer == 0) schedule_listing(*at, settle_time);
+    at->unsettled_since = {};  // so that the deployment's request for a load is not kept waiting
+    return;
+  }
   // Changes before the folder was watched have sent no events, so it is listed once more.
   if (watch_ && listing.exists && watch_->watch_service(listing.name, listing.folders) && at->timer == 0)
     schedule_listing(*at, settle_time);
@@ -99,7 +113,10 @@ void ServicesFolder::on_listing(FolderListing listing) {
   if (!is_settled(*at, listing)) return;
   if (at->is_installed) follow_installation(*at, listing);
   if (listing.stamp == at->examined_stamp && at->request < Request::examine) return;
-  if (std::exchange(at->starting, nullptr) != nullptr) at->job = 0;  // the starting process has old files
+  if (std::exchange(at->starting, nullptr) != nullptr) {  // the starting process has old files
+    at->job = 0;
+    at->code.clear();  // it must start again even if its code turns out to be the same
+  }
   if (at->job != 0 && compiler_->is_waiting(at->name)) cancel_build(*at);  // so has the build in the queue
   if (at->job != 0) {
     at->request = std::max(at->request, Request::list);

@@ -64,6 +64,8 @@ class AdditionBatch : public std::enable_shared_from_this<AdditionBatch> {
     if (!request) return fail(request.error());
     if (request->invites)
       return fail(Errc::invalid_params, "invite: a batch issues no credentials; set it to false");
+    if (!request->is_for_sso() && !request->claim_value.empty())
+      return fail(Errc::invalid_params, "claim_value: applies only to users of single sign-on; remove it");
     part.event.action = "user.add";
     part.event.object = request->audit_object();
     additions_.push_back({request->name, *request});
@@ -121,6 +123,8 @@ class AdditionBatch : public std::enable_shared_from_this<AdditionBatch> {
 
   Result<Value> finish(const Result<Confirmations>& confirmations, const Differences& differences) {
     if (!confirmations) return fail(confirmations.error());
+    for (std::size_t i = 0; i < parts_.size(); ++i) parts_[i].event.params = additions_[i].recorded;
+    record_batch_differences(parts_, differences);
     const AccessTablePtr now = control_.table();
     AccessAdditions response{.confirmations = *confirmations};
     for (const Addition& addition : additions_) {
@@ -129,8 +133,6 @@ class AdditionBatch : public std::enable_shared_from_this<AdditionBatch> {
         return fail(partly_done(removed_meanwhile(addition.user).error(), "the other parts were applied"));
       response.results.push_back(addition.result);
     }
-    for (std::size_t i = 0; i < parts_.size(); ++i) parts_[i].event.params = additions_[i].recorded;
-    record_batch_differences(parts_, differences);
     return to_response(response);
   }
 

@@ -19,17 +19,25 @@ std::unexpected<Error> bad_chunk(std::string_view why) {
   return fail(Errc::invalid_request, fmt::format("chunk of the package: {}", why));
 }
 
-Result<CompressedChunk> read_chunk(ChunkCodec& codec, char encoding, std::string_view bytes) {
-  if (encoding == zstd_encoding) {
-    const Result<std::string> chunk = codec.decompress(bytes);
-    if (!chunk) return fail(chunk.error());
-    return CompressedChunk{id_of_chunk(*chunk), std::string(bytes)};
-  }
-  if (encoding != plain_encoding) return bad_chunk("its encoding must be 'p' or 'z'");
-  if (bytes.empty() || bytes.size() > max_chunk_bytes) return bad_chunk("it must have 1 byte to 256 KiB");
-  Result<std::string> frame = codec.compress(bytes);
+/// Of a valid frame (RFC 8878, section 3.1.1.1.1).
+bool has_checksum(std::string_view frame) {
+  return (static_cast<unsigned char>(frame[zstd_magic.size()]) & 4U) != 0;
+}
+
+Result<CompressedChunk> compressed_chunk(ChunkCodec& codec, std::string_view chunk) {
+  if (chunk.empty() || chunk.size() > max_chunk_bytes) return bad_chunk("it must have 1 byte to 256 KiB");
+  Result<std::string> frame = codec.compress(chunk);
   if (!frame) return fail(frame.error());
-  return CompressedChunk{id_of_chunk(bytes), *std::move(frame)};
+  return CompressedChunk{id_of_chunk(chunk), *std::move(frame)};
+}
+
+Result<CompressedChunk> read_chunk(ChunkCodec& codec, char encoding, std::string_view bytes) {
+  if (encoding == plain_encoding) return compressed_chunk(codec, bytes);
+  if (encoding != zstd_encoding) return bad_chunk("its encoding must be 'p' or 'z'");
+  const Result<std::string> chunk = codec.decompress(bytes);
+  if (!chunk) return fail(chunk.error());
+  if (!has_checksum(bytes)) return compressed_chunk(codec, *chunk);
+  return CompressedChunk{id_of_chunk(*chunk), std::string(bytes)};
 }
 
 }  // namespace
@@ -38,8 +46,10 @@ Result<std::string> ChunkCodec::compress(std::string_view chunk) {
   if (!compressor_) compressor_.reset(ZSTD_createCCtx(), ZSTD_freeCCtx);
   if (!compressor_) return fail(Errc::unavailable, "zstd: out of memory");
   std::string frame(ZSTD_compressBound(chunk.size()), '\0');
-  const std::size_t size = ZSTD_compressCCtx(compressor_.get(), frame.data(), frame.size(), chunk.data(),
-                                             chunk.size(), chunk_compression_level);
+  ZSTD_CCtx_setParameter(compressor_.get(), ZSTD_c_compressionLevel, chunk_compression_level);
+  ZSTD_CCtx_setParameter(compressor_.get(), ZSTD_c_checksumFlag, 1);
+  const std::size_t size =
+      ZSTD_compress2(compressor_.get(), frame.data(), frame.size(), chunk.data(), chunk.size());
   if (ZSTD_isError(size) != 0)
     return fail(Errc::unavailable, fmt::format("zstd: {}", ZSTD_getErrorName(size)));
   frame.resize(size);

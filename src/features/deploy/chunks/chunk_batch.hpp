@@ -1,4 +1,4 @@
-// Chunks travel in batches and are stored as zstd frames. A frame is made once, by the client or by the first node, and
+// Chunks travel in batches and are stored as zstd frames with a checksum. A frame is made once, by the client or by the first node, and
 // is then passed on unchanged.
 //
 // Threads: any; a ChunkCodec by one at a time.
@@ -44,7 +44,7 @@ struct CompressedChunk {
   std::string frame;
 };
 
-/// Checks and names each chunk, and compresses those that were sent plain. Fails with invalid_request.
+/// Checks and names each chunk, and compresses those that were sent plain or without a checksum. Fails with invalid_request.
 [[nodiscard]] Result<std::vector<CompressedChunk>> read_chunk_batch(std::string_view batch);
 
 }  // namespace p2p

@@ -110,6 +110,10 @@ std::string write_chunk_index(const ChunkIndex& index) {
   return fmt::format("{}{}\n", index_format, index.owner) + write_chunk_list(index.chunks);
 }
 
+std::string digest_of_index(const ChunkIndex& index) {
+  return hex(as_text(sha256(write_chunk_index(index))));
+}
+
 Result<ChunkIndex> read_chunk_index(std::string_view bytes) {
   if (!bytes.starts_with(index_format)) return bad_index("its format is not known");
   bytes.remove_prefix(index_format.size());

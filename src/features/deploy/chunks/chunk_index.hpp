@@ -44,6 +44,13 @@ struct ChunkIndex {
 /// Bytes of the largest index, in either form.
 inline constexpr std::size_t max_index_bytes = 64 + (max_package_bytes / min_chunk_bytes + 1) * 20;
 
+/// Names chunks of a package to a node that may not be allowed to have it. Their ids would let that node test guesses of their
+/// content.
+struct ChunkRequest {
+  std::string index;  ///< `digest_of_index`, since nodes may have different indexes of one package
+  std::vector<std::size_t> numbers;
+};
+
 /// Cuts an archive into chunks while it is being made.
 class ChunkCutter {
  public:
@@ -64,5 +71,7 @@ class ChunkCutter {
 /// As nodes store and exchange it. Errors as for `read_chunk_list`.
 [[nodiscard]] std::string write_chunk_index(const ChunkIndex& index);
 [[nodiscard]] Result<ChunkIndex> read_chunk_index(std::string_view bytes);
+/// The SHA-256 of that form, in hexadecimal.
+[[nodiscard]] std::string digest_of_index(const ChunkIndex& index);
 
 }  // namespace p2p

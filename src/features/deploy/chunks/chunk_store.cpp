@@ -25,12 +25,32 @@ namespace fs = std::filesystem;
 /// Each is open until it has been synced. The first sync of such a group does most of the work for all.
 constexpr std::size_t chunks_per_sync = 32;
 
+/// Without the file, the chunk counts as missing, and the next transfer replaces it.
+std::unexpected<Error> remove_damaged_chunk(const std::string& path) {
+  ::unlink(path.c_str());
+  return fail(Errc::not_found, path + ": this chunk of a package was damaged and has been removed");
+}
+
 Result<std::string> read_frame(const std::string& path) {
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (!file && errno == ENOENT) return fail(Errc::not_found, path + ": this chunk of a package is missing");
   struct stat facts{};
   if (!file || ::fstat(file.get(), &facts) != 0) return system_failure(path, "open");
-  return read_at(file.get(), 0, std::min(static_cast<std::size_t>(facts.st_size), max_frame_bytes), path);
+  Result<std::string> frame =
+      read_at(file.get(), 0, std::min(static_cast<std::size_t>(facts.st_size), max_frame_bytes), path);
+  if (!frame && errno == EIO) return remove_damaged_chunk(path);
+  return frame;
+}
+
+Result<std::string> decode_stored_chunk(ChunkCodec& codec, const std::string& path, std::string_view frame) {
+  Result<std::string> content = codec.decompress(frame);
+  if (!content && content.error().code() == Errc::invalid_request) return remove_damaged_chunk(path);
+  return content;
+}
+
+Result<std::string> read_stored_chunk(ChunkCodec& codec, const std::string& path) {
+  const Result<std::string> frame = read_frame(path);
+  return frame ? decode_stored_chunk(codec, path, *frame) : frame;
 }
 
 /// A file that gets its name once it is on the disk, and is deleted otherwise.
@@ -93,11 +113,10 @@ class ChunkReader {
   Result<void> load(const Chunk& chunk) {
     if (loaded_ == &chunk) return {};
     const std::string path = store_.path_of(index_.owner, chunk.id);
-    const Result<std::string> frame = read_frame(path);
-    if (!frame) return fail(frame.error());
-    Result<std::string> content = codec_.decompress(*frame);
-    if (!content || content->size() != chunk.size)
-      return fail(Errc::not_found, path + ": this chunk of a package is damaged");
+    Result<std::string> content = read_stored_chunk(codec_, path);
+    if (!content) return fail(content.error());
+    if (content->size() != chunk.size)
+      return fail(Errc::not_found, path + ": this chunk does not have the size that its index states");
     content_ = *std::move(content);
     loaded_ = &chunk;
     return {};
@@ -136,17 +155,20 @@ std::vector<std::size_t> ChunkStore::missing(const ChunkIndex& index) const {
   std::set<ChunkId> seen;
   for (std::size_t number = 0; number < index.chunks.size(); ++number) {
     const ChunkId& id = index.chunks[number].id;
-    if (seen.insert(id).second && ::access(path_of(index.owner, id).c_str(), F_OK) != 0)
+    if (seen.insert(id).second && ::access(path_of(index.owner, id).c_str(), R_OK) != 0)
       numbers.push_back(number);
   }
   return numbers;
 }
 
 Result<std::string> ChunkStore::read_batch(const std::string& owner, std::span<const ChunkId> ids) const {
+  ChunkCodec codec;
   std::string batch;
   for (const ChunkId& id : ids.first(std::min(ids.size(), max_batch_chunks))) {
-    const Result<std::string> frame = read_frame(path_of(owner, id));
+    const std::string path = path_of(owner, id);
+    const Result<std::string> frame = read_frame(path);
     if (!frame) return fail(frame.error());
+    if (auto content = decode_stored_chunk(codec, path, *frame); !content) return fail(content.error());
     add_to_batch(batch, *frame);
     if (batch.size() >= full_batch_bytes) break;
   }
@@ -185,10 +207,7 @@ void ChunkStore::remove_damaged(const ChunkIndex& index) const {
   for (const Chunk& chunk : index.chunks) {
     if (!seen.insert(chunk.id).second) continue;
     const std::string path = path_of(index.owner, chunk.id);
-    const Result<std::string> frame = read_frame(path);
-    if (!frame) continue;
-    const Result<std::string> content = codec.decompress(*frame);
-    if (content ? id_of_chunk(*content) != chunk.id : content.error().code() == Errc::invalid_request)
+    if (const auto content = read_stored_chunk(codec, path); content && id_of_chunk(*content) != chunk.id)
       ::unlink(path.c_str());
   }
 }

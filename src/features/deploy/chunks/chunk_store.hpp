@@ -1,5 +1,5 @@
 // ChunkStore: the chunks of this machine's packages, one compressed file each: OWNER/ID. A file gets its name only when it is
-// on the disk, and never changes.
+// on the disk, and is never written again.
 //
 // Packages share chunks only if they have the same owner: the user who has uploaded them, or all administrators. Otherwise
 // anyone who may deploy could learn from the missing chunks, or from the time or the size of a transfer, whether another
@@ -30,12 +30,13 @@ class ChunkStore {
 
   /// unavailable when the disk is full.
   [[nodiscard]] Result<void> add(const std::string& owner, const std::vector<CompressedChunk>& chunks) const;
-  /// The numbers of the chunks that are not here. One that occurs several times is named once.
+  /// The numbers of the chunks that are not here, or not readable. One that occurs several times is named once.
   [[nodiscard]] std::vector<std::size_t> missing(const ChunkIndex& index) const;
-  /// A batch with as many of these as fit, in this order.
+  /// A batch with as many of these as fit, in this order. Errors as for reading what `open` returns.
   [[nodiscard]] Result<std::string> read_batch(const std::string& owner, std::span<const ChunkId> ids) const;
 
-  /// The package's archive, which is not checked. Reading it fails with not_found at a missing or undecodable chunk.
+  /// The package's archive, which is not checked. Reading it fails with not_found at a missing chunk, or at a
+  /// damaged one, which is removed.
   [[nodiscard]] ArchiveFile open(const ChunkIndex& index) const;
   /// Changes when one of the files of these chunks does.
   [[nodiscard]] std::string stamp(const ChunkIndex& index) const;

@@ -50,7 +50,7 @@ Result<ArchiveFile> ChunkedPackages::verify(std::string_view hash, const ChunkIn
     for (const Verified& each : memory_->latest)
       if (each.hash == hash && each.stamp == stamp) return each.archive;
   }
-  const ArchiveFile archive = chunks_.open(index);
+  ArchiveFile archive = chunks_.open(index);
   const Result<std::string> found = hash_and_list(archive, hashes);
   if (!found && found.error().code() != Errc::not_found) return fail(found.error());
   if (!found || *found != hash) {
@@ -92,7 +92,7 @@ Result<void> ChunkedPackages::write_index(std::string_view hash, const ChunkInde
   return sync_file(folder.get(), directory_.native());
 }
 
-/// If any index cannot be read, it is not known what is unused, and nothing is removed.
+/// A damaged index names no chunks. But if reading one fails, it is not known what is unused, and nothing is removed.
 void ChunkedPackages::remove_unused_chunks(WallTime stored_before) const {
   std::set<std::string> used;
   std::error_code error;

@@ -74,16 +74,10 @@ TEST(ChunkedPackages, the_chunks_of_another_owner_are_neither_reused_nor_readabl
   const Packed secret = at.version("password"), guess = at.version("guess");
   upload(at.store, secret, first_owner);
   EXPECT_EQ(upload(at.store, guess, second_owner), guess.size);
-  std::size_t refused = 0;
-  for (const Chunk& chunk : index_of(secret.archive).chunks) {
-    const std::string name = name_of_chunk(chunk.id);
-    const bool is_in_guess = guess.archive.contains(secret.archive.substr(chunk.offset, chunk.size));
-    if (at.store.read_chunks(guess.hash, {&name, 1}))
-      EXPECT_TRUE(is_in_guess);
-    else
-      ++refused;
-  }
-  EXPECT_GT(refused, 0U);
+  const ChunkIndex index = index_of(secret.archive);
+  EXPECT_TRUE(at.store.read_chunks(secret.hash, {digest_of_index(index), {0}}));
+  EXPECT_FALSE(at.store.read_chunks(secret.hash, {digest_of_index(index), {index.chunks.size()}}));
+  EXPECT_FALSE(at.store.read_chunks(guess.hash, {digest_of_index(index), {0}}));
 }
 
 TEST(ChunkedPackages, a_damaged_chunk_is_noticed_and_only_that_one_is_sent_again) {
@@ -103,6 +97,20 @@ TEST(ChunkedPackages, a_damaged_chunk_is_noticed_and_only_that_one_is_sent_again
     EXPECT_THAT(upload(at.store, package), testing::AllOf(testing::Gt(0U), testing::Le(max_chunk_bytes)));
     EXPECT_TRUE(at.loaded(package) == package.archive);
   }
+}
+
+TEST(ChunkedPackages, damage_after_the_verification_is_not_read_and_the_package_counts_as_missing) {
+  const ChunkedVersions at;
+  const Packed package = at.version("");
+  upload(at.store, package);
+  const ArchiveFile verified = at.store.load(package.hash).value();
+  for (const fs::path& file : chunk_files(at.temp / "store")) {
+    std::string flipped = content(file);
+    flipped[flipped.size() / 2] ^= 1;
+    put(file, flipped);
+  }
+  EXPECT_THAT(message_of(verified.read(0, 100)), HasSubstr("damaged"));
+  EXPECT_FALSE(at.store.has(package.hash));
 }
 
 TEST(ChunkedPackages, a_damaged_index_is_replaced_by_the_next_upload) {

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/folder_cursor.hpp"
 #include "archive/package_listing.hpp"
 #include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
@@ -26,9 +27,10 @@ FolderContent content_with(const std::filesystem::path& folder, std::vector<Pack
   for (const PackageEntry& entry : entries)
     digest.add(fmt::format("{}{}{} {} {} {}", entry.path, '\0', entry.type, entry.mode, entry.content.size(),
                            entry.content));
-  return {.files = hex(as_text(digest.finish())),
-          .program_digest = is_program_folder(folder) ? digest_of_entries(entries) : "",
-          .entries = std::move(entries)};
+  FolderContent content{.files = hex(as_text(digest.finish()))};
+  if (is_program_folder(folder)) content.program_digest = digest_of_entries(entries);
+  content.entries = std::move(entries);
+  return content;
 }
 
 /// `written`: its files that are not links to synced ones.
@@ -73,12 +75,17 @@ FolderContent list_content(const std::filesystem::path& folder, std::span<const 
   return entries ? content_with(folder, *std::move(entries)) : FolderContent();
 }
 
-EarlierFiles reusable_files(const std::filesystem::path& folder, const FolderContent& content) {
-  EarlierFiles earlier{.folder = folder};
-  for (const PackageEntry& entry : content.entries)
-    if (!content.program_digest.empty() || entry.path.starts_with("node_modules/"))
-      earlier.entries.push_back(entry);
-  return earlier;
+std::string stamp_of_entries(const std::filesystem::path& folder, std::span<const PackageEntry> entries) {
+  Sha256 digest;
+  FolderCursor cursor(folder);
+  for (const PackageEntry& entry : entries) {
+    struct stat facts{};
+    const auto [parent, name] = cursor.find(entry.path);
+    (void)::fstatat(parent, name, &facts, AT_SYMLINK_NOFOLLOW);
+    digest.add(fmt::format("{} {} {} {}.{}\n", facts.st_ino, facts.st_mode, facts.st_size,
+                           facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec));
+  }
+  return std::string(as_text(digest.finish()));
 }
 
 Result<FolderContent> unpack_durably(const ArchiveFile& archive, const std::filesystem::path& folder,

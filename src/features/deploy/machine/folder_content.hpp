@@ -28,9 +28,9 @@ struct FolderContent {
 [[nodiscard]] FolderContent list_content(const std::filesystem::path& folder,
                                          std::span<const PackageEntry> known = {});
 
-/// The files of an unchanged folder that the next version may take over as hard links. A program runs in a copy, so it has none
-/// of them open. Another service may be writing to its own files until it stops, so only its node_modules are taken.
-[[nodiscard]] EarlierFiles reusable_files(const std::filesystem::path& folder, const FolderContent& content);
+/// Changes when one of these entries is edited, replaced or removed, or something is added, but not when a file gets another name.
+[[nodiscard]] std::string stamp_of_entries(const std::filesystem::path& folder,
+                                           std::span<const PackageEntry> entries);
 
 /// Creates `folder` with the package's files, as `unpack_changes` does, and waits until they are on the disk. After a failure the
 /// caller removes it. The result has no `hash`.

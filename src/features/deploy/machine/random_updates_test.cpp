@@ -155,18 +155,18 @@ class RandomUpdates {
   }
 
   PackageSources sources() {
-    return {.nodes = [] { return std::vector<std::string>{"worker", "coordinator"}; },
-            .read = [this](const std::string&, const std::string& hash, std::uint64_t offset,
-                           auto done) { respond(sender_.read(hash, offset), std::move(done)); },
-            .is_coordinator = [](const std::string& node) { return node == "coordinator"; },
-            .read_index =
-                [this](const std::string& node, const std::string& hash, auto done) {
-                  EXPECT_EQ(node, "coordinator");
-                  respond(sender_.read_index(hash), std::move(done));
-                },
-            .read_chunks = [this](const std::string&, const std::string& hash,
-                                  const std::vector<std::string>& names,
-                                  auto done) { respond(sender_.read_chunks(hash, names), std::move(done)); }};
+    return {
+        .nodes = [] { return std::vector<std::string>{"worker", "coordinator"}; },
+        .read = [this](const std::string&, const std::string& hash, std::uint64_t offset,
+                       auto done) { respond(sender_.read(hash, offset), std::move(done)); },
+        .is_coordinator = [](const std::string& node) { return node == "coordinator"; },
+        .read_index =
+            [this](const std::string& node, const std::string& hash, auto done) {
+              EXPECT_EQ(node, "coordinator");
+              respond(sender_.read_index(hash), std::move(done));
+            },
+        .read_chunks = [this](const std::string&, const std::string& hash, const ChunkRequest& request,
+                              auto done) { respond(sender_.read_chunks(hash, request), std::move(done)); }};
   }
 
   ServiceFolders::Change deliver(const std::string& hash) {

@@ -95,6 +95,15 @@ FolderContent content_of_package(const PackageStore& store, const std::string& p
   return content;
 }
 
+/// Those to which `next` can be rolled back, once it has replaced `present`.
+std::vector<std::string> previous_versions(const std::string& present, std::vector<std::string> before,
+                                           const std::string& next) {
+  before.insert(before.begin(), present);
+  std::erase(before, next);
+  if (before.size() > ServiceFolders::max_previous) before.resize(ServiceFolders::max_previous);
+  return before;
+}
+
 /// How many checks for edits are skipped after one that has read this many bytes.
 std::size_t looks_to_skip(std::size_t files, std::size_t bytes) {
   return files / small_package_files + (bytes > small_package_bytes ? bytes >> 20 : 0);
@@ -339,17 +348,18 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
   if (!locked) return fail(locked.error());
   const fs::path folder = services_ / service;
   Mark next{.service = service, .package = package, .previous = {}};
-  if (!is_there(folder)) return replace_folder(next, store, nullptr);
+  if (!is_there(folder)) return replace_folder(next, store);
   const std::optional<Mark> mark = read_mark(folder, service);
   const bool is_same = mark && mark->package == package;
   if (EditCache cache; is_same && (!restore || edits(service, store, cache).empty())) return Change{};
-  const bool was_unpacked = mark && !mark->by_hand && !is_same;
-  FolderContent content = was_unpacked && !mark->files.empty() ? list_content(folder) : FolderContent();
-  if (!was_unpacked || !mark->matches(content)) content = pack_content(folder);
-  next.previous = mark ? mark->previous : std::vector<std::string>();
-  next.previous.insert(next.previous.begin(), mark ? mark->package : content.hash);
-  std::erase(next.previous, package);
-  if (next.previous.size() > max_previous) next.previous.resize(max_previous);
+  if (mark) next.previous = previous_versions(mark->package, mark->previous, package);
+  if (mark && !is_same) {
+    const Result<bool> is_updated = update_unchanged_program(*mark, next, store);
+    if (!is_updated) return fail(is_updated.error());
+    if (*is_updated) return Change{true, {}};
+  }
+  const FolderContent content = pack_content(folder);
+  if (!mark) next.previous = previous_versions(content.hash, {}, package);
   if (content.hash == package) {  // whoever deploys from the services folder has it there already
     next.by_hand = !is_same || mark->by_hand;
     next.program_digest = content.program_digest;
@@ -361,7 +371,7 @@ Result<ServiceFolders::Change> ServiceFolders::install(const std::string& servic
     return fail(Errc::conflict, folder.string() +
                                     " was installed manually; deploy with --replace to overwrite it (a "
                                     "backup is kept for rollback)");
-  return replace_folder(next, store, was_unpacked && mark->matches(content) ? &content : nullptr);
+  return replace_folder(next, store);
 }
 
 bool ServiceFolders::lacks_update(const std::string& service, const std::string& package,
@@ -372,23 +382,36 @@ bool ServiceFolders::lacks_update(const std::string& service, const std::string&
          !is_there(place("kept") / service / package);
 }
 
-/// `unchanged`: the content of the present folder, if that is exactly what was unpacked. Only such a folder shares its files
-/// with the new one, because it is deleted before the new version starts, and not kept:
+/// The quick way, for a program whose folder is exactly what was unpacked. Returns false, and changes nothing, for any other
+/// folder: that may be kept, or its service may be writing to it, so it must share no file with the new version.
 ///
-///  1. Each of its files has just been hashed. Those that equal the package's get a second name in the new folder.
-///  2. The folders are exchanged. After a power cut, either is complete, and the other one is deleted.
-///  3. The old folder is deleted, which leaves each file with one name.
-Result<ServiceFolders::Change> ServiceFolders::replace_folder(const Mark& next, const PackageStore& store,
-                                                              const FolderContent* unchanged) const {
-  const std::string& service = next.service;
-  const EarlierFiles earlier =
-      unchanged != nullptr ? reusable_files(services_ / service, *unchanged) : EarlierFiles();
+///  1. Each file is hashed. Those that equal the package's get a second name in the new folder.
+///  2. If someone has edited the old folder meanwhile, the new one is deleted again.
+///  3. The folders are exchanged. After a power cut, either is complete, and the other one is deleted.
+///  4. The old folder is deleted, which leaves each file with one name. The old process runs in its own copy.
+Result<bool> ServiceFolders::update_unchanged_program(const Mark& present, const Mark& next,
+                                                      const PackageStore& store) const {
+  const fs::path folder = services_ / next.service, swap = place("swap") / next.service;
+  if (present.by_hand || present.files.empty() || present.program_digest.empty() ||
+      is_there(place("kept") / next.service / next.package))
+    return false;
+  FolderContent content = list_content(folder);
+  if (content.files != present.files) return false;
+  const EarlierFiles earlier{folder, std::move(content.entries)};
+  const std::string stamp = stamp_of_entries(folder, earlier.entries);
   if (auto prepared = prepare(next, store, earlier); !prepared) return fail(prepared.error());
+  const bool is_unchanged = stamp_of_entries(folder, earlier.entries) == stamp;
+  const Result<void> exchanged = is_unchanged ? exchange(next.service) : Result<void>();
+  if (!exchanged) return fail(exchanged.error());
+  discard(swap);
+  return is_unchanged;
+}
+
+Result<ServiceFolders::Change> ServiceFolders::replace_folder(const Mark& next,
+                                                              const PackageStore& store) const {
+  const std::string& service = next.service;
+  if (auto prepared = prepare(next, store, {}); !prepared) return fail(prepared.error());
   if (auto exchanged = exchange(service); !exchanged) return fail(exchanged.error());
-  if (unchanged != nullptr && !unchanged->program_digest.empty()) {  // a program has not written to it since
-    discard(place("swap") / service);
-    return Change{true, {}};
-  }
   // What fails here is done by the next change.
   Result<fs::path> kept = put_away(service, next.previous.empty() ? std::string() : next.previous.front());
   return Change{true, kept ? *std::move(kept) : fs::path()};

@@ -96,8 +96,9 @@ class ServiceFolders {
   [[nodiscard]] Result<void> finish_interrupted() const;
   /// To the marks of programs that an earlier version of the node has installed.
   [[nodiscard]] Result<void> add_missing_digests(const PackageStore& store) const;
-  [[nodiscard]] Result<Change> replace_folder(const Mark& next, const PackageStore& store,
-                                              const FolderContent* unchanged) const;
+  [[nodiscard]] Result<bool> update_unchanged_program(const Mark& present, const Mark& next,
+                                                      const PackageStore& store) const;
+  [[nodiscard]] Result<Change> replace_folder(const Mark& next, const PackageStore& store) const;
   [[nodiscard]] Result<void> prepare(Mark mark, const PackageStore& store, const EarlierFiles& earlier) const;
   [[nodiscard]] Result<Change> undo_edits(Mark mark, const PackageStore& store) const;
   [[nodiscard]] Result<void> exchange(const std::string& service) const;

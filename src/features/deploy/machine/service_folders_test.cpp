@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -248,6 +249,42 @@ TEST(ServiceFolders, the_digest_of_a_program_is_known_at_once_however_its_files_
   EXPECT_EQ(digest_after(foreign), adopted);
   fs::remove(at.temp / "source/service.toml");
   EXPECT_EQ(digest_after(at.package("1")), "") << "no program";
+}
+
+TEST(ServiceFolders, only_an_unchanged_program_hands_its_files_on) {
+  const Services at;
+  const fs::path data = at.temp / "services/web/data";
+  put(at.temp / "source/data", "shipped");
+  const auto is_handed_on = [&](const std::string& version) {
+    const UniqueFd old(::open(data.c_str(), O_RDONLY | O_CLOEXEC));
+    EXPECT_EQ(at.install(at.package(version)), "");
+    EXPECT_EQ(content(data), "shipped");
+    EXPECT_EQ(fs::hard_link_count(data), 1U);
+    return fs::equivalent("/proc/self/fd/" + std::to_string(old.get()), data);
+  };
+  ASSERT_EQ(at.install(at.package("1")), "");
+  put(at.temp / "source/service.toml", "[program]\nrun = [\"python3\", \"main.py\"]\n");
+  EXPECT_FALSE(is_handed_on("2")) << "the old version may have it open";
+  EXPECT_TRUE(is_handed_on("3"));
+  put(at.temp / "services/web/main.py", "edited");
+  EXPECT_FALSE(is_handed_on("4"));
+  EXPECT_EQ(content(at.kept / "main.py"), "edited");
+}
+
+TEST(ServiceFolders, the_stamp_of_a_folder_shows_edits_but_no_links) {
+  const TempFolder temp;
+  put(temp / "web/lib/a", "1");
+  const std::vector<PackageEntry> entries = list_content(temp / "web").entries;
+  const auto is_noticed = [&](const std::function<void()>& change) {
+    for (const char* path : {"web/lib", "web/lib/a"}) fs::last_write_time(temp / path, fs::file_time_type());
+    const std::string before = stamp_of_entries(temp / "web", entries);
+    change();
+    return stamp_of_entries(temp / "web", entries) != before;
+  };
+  EXPECT_FALSE(is_noticed([&] { fs::create_hard_link(temp / "web/lib/a", temp / "link"); }));
+  EXPECT_TRUE(is_noticed([&] { put(temp / "web/lib/a", "2"); }));
+  EXPECT_TRUE(is_noticed([&] { put(temp / "web/lib/b", ""); }));
+  EXPECT_TRUE(is_noticed([&] { fs::permissions(temp / "web/lib/a", fs::perms::owner_read); }));
 }
 
 TEST(ServiceFolders, added_files_are_judged_by_the_current_ignore_rules_and_restored_by_the_deployed_ones) {

@@ -20,7 +20,7 @@ Result<std::size_t> store_batch(const PackageStore& store, const std::string& ow
   const Result<std::vector<CompressedChunk>> chunks = read_chunk_batch(batch);
   if (!chunks) return fail(chunks.error());
   if (!std::ranges::equal(*chunks, asked | std::views::take(chunks->size()), {}, &CompressedChunk::id))
-    return fail(Errc::invalid_request, "a node has sent a damaged chunk");
+    return fail(Errc::invalid_request, "it has sent other chunks than were requested");
   if (auto added = store.add_chunks(owner, *chunks); !added) return fail(added.error());
   return chunks->size();
 }
@@ -46,6 +46,7 @@ void ChunkFetch::start(Done done) {
 void ChunkFetch::on_index(const Result<std::string>& response) {
   if (response && response->empty()) return finish(fail(Errc::not_found, "the package is kept whole"));
   if (Result<ChunkIndex> index = response ? read_chunk_index(*response) : fail(response.error())) {
+    index_digest_ = digest_of_index(*index);
     index_ = std::make_shared<const ChunkIndex>(*std::move(index));
     return assemble();
   }
@@ -54,7 +55,7 @@ void ChunkFetch::on_index(const Result<std::string>& response) {
 
 std::uint64_t ChunkFetch::progress() const {
   if (!index_ || assemblies_ == 0) return 0;
-  return missing_.empty() ? index_->package_size() : missing_.front().offset;
+  return missing_.empty() ? index_->package_size() : index_->chunks[missing_.front()].offset;
 }
 
 void ChunkFetch::assemble() {
@@ -72,21 +73,21 @@ void ChunkFetch::assemble() {
                              fmt::format("package {}: its chunks keep getting lost or damaged; check this "
                                          "node's disk",
                                          short_hash(hash_))));
-        for (const std::size_t number : *missing) missing_.push_back(index_->chunks[number]);
+        missing_.assign(missing->begin(), missing->end());
         request_chunks();
       });
 }
 
 void ChunkFetch::request_chunks() {
   if (missing_.empty()) return assemble();
-  if (nodes_.empty() && problem_) return finish(fail(Errc::not_found, "no node has these chunks"));
-  if (nodes_.empty())
+  if (nodes_.empty()) {
+    if (!problem_) return finish(fail(Errc::not_found, "no node has these chunks"));
     return finish(fail(Errc::unavailable, fmt::format("package {}: cannot be fetched from another node: {}",
-                                                      short_hash(hash_), problem_.error().message())));
-  std::vector<std::string> names;
-  for (const Chunk& chunk : missing_ | std::views::take(max_batch_chunks))
-    names.push_back(name_of_chunk(chunk.id));
-  sources_.read_chunks(nodes_.front(), hash_, std::move(names),
+                                                      short_hash(hash_), problem_->message())));
+  }
+  ChunkRequest request{index_digest_, {}};
+  std::ranges::copy(missing_ | std::views::take(max_batch_chunks), std::back_inserter(request.numbers));
+  sources_.read_chunks(nodes_.front(), hash_, request,
                        [this, alive = std::weak_ptr(alive_)](Result<std::string> batch) {
                          if (alive.expired()) return;
                          if (!batch) return try_next_node(std::move(batch.error()));
@@ -96,7 +97,8 @@ void ChunkFetch::request_chunks() {
 
 void ChunkFetch::add_batch(std::string batch) {
   std::vector<ChunkId> asked;
-  for (const Chunk& chunk : missing_ | std::views::take(max_batch_chunks)) asked.push_back(chunk.id);
+  for (const std::size_t number : missing_ | std::views::take(max_batch_chunks))
+    asked.push_back(index_->chunks[number].id);
   run_on_pool(
       loop_, alive_,
       [store = store_, owner = index_->owner, asked = std::move(asked), batch = std::move(batch)] {
@@ -104,7 +106,8 @@ void ChunkFetch::add_batch(std::string batch) {
       },
       [this](Result<std::size_t> count) {
         if (!count && count.error().code() == Errc::unavailable) return finish(fail(count.error()));
-        if (!count) return try_next_node(std::move(count.error()));
+        if (!count)
+          return try_next_node({count.error().code(), nodes_.front() + ": " + count.error().message()});
         missing_.erase(missing_.begin(), missing_.begin() + static_cast<std::ptrdiff_t>(*count));
         has_advanced_ = true;
         request_chunks();
@@ -113,8 +116,7 @@ void ChunkFetch::add_batch(std::string batch) {
 
 /// A long transfer may be interrupted many times, so a node that has advanced it gets another turn.
 void ChunkFetch::try_next_node(Error why) {
-  if (why.code() != Errc::not_found && why.code() != Errc::method_not_allowed)
-    problem_ = fail(std::move(why));
+  if (why.code() != Errc::not_found && why.code() != Errc::method_not_allowed) problem_ = std::move(why);
   if (std::exchange(has_advanced_, false)) nodes_.push_back(nodes_.front());
   nodes_.pop_front();
   request_chunks();

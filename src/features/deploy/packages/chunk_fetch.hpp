@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -53,11 +54,12 @@ class ChunkFetch {
   Done done_;
   std::size_t awaited_indexes_ = 0;
   std::shared_ptr<const ChunkIndex> index_;
-  std::deque<Chunk> missing_;
-  std::deque<std::string> nodes_;  // not tried yet; the first one is being read from
-  bool has_advanced_ = false;      // with the first of `nodes_`, in this turn of it
+  std::string index_digest_;
+  std::deque<std::size_t> missing_;  // numbers of chunks
+  std::deque<std::string> nodes_;    // not tried yet; the first one is being read from
+  bool has_advanced_ = false;        // with the first of `nodes_`, in this turn of it
   int assemblies_ = 0;
-  Result<void> problem_;  // with a node that may have the chunks
+  std::optional<Error> problem_;  // with a node that may have the chunks
   std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

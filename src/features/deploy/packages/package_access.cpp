@@ -98,9 +98,9 @@ void PackageAccess::share(std::string_view hash, std::chrono::seconds time, Done
   });
 }
 
-std::function<Result<std::string>()> PackageAccess::if_permitted(std::string_view node, std::string_view hash,
+std::function<Result<std::string>()> PackageAccess::if_permitted(const Caller& node, std::string_view hash,
                                                                  Read read) const {
-  return [store = store_, name = std::string(hash), reader = std::string(node), read = std::move(read),
+  return [store = store_, name = std::string(hash), reader = node.subject, read = std::move(read),
           is_deployed = is_deployed_(node, hash), now = loop_.clock().wall()]() -> Result<std::string> {
     // This node's table may be the older one. After not_found the other node asks the next, whatever its release.
     if (!is_deployed && !store.is_shared(name, now))
@@ -109,7 +109,7 @@ std::function<Result<std::string>()> PackageAccess::if_permitted(std::string_vie
   };
 }
 
-void PackageAccess::read(std::string_view node, std::string_view hash, std::uint64_t offset, BytesDone done) {
+void PackageAccess::read(const Caller& node, std::string_view hash, std::uint64_t offset, BytesDone done) {
   const auto read = [offset](const PackageStore& store, const std::string& name) {
     return store.read(name, offset);
   };
@@ -117,14 +117,14 @@ void PackageAccess::read(std::string_view node, std::string_view hash, std::uint
 }
 
 /// It is never refused as overloaded, since the node would then fetch the whole package.
-void PackageAccess::read_index(std::string_view node, std::string_view hash, BytesDone done) {
+void PackageAccess::read_index(const Caller& node, std::string_view hash, BytesDone done) {
   run_on_pool(loop_, alive_, if_permitted(node, hash, &PackageStore::read_index), std::move(done));
 }
 
-void PackageAccess::read_chunks(std::string_view node, std::string_view hash, std::vector<std::string> names,
+void PackageAccess::read_chunks(const Caller& node, std::string_view hash, ChunkRequest request,
                                 BytesDone done) {
-  auto read = [names = std::move(names)](const PackageStore& store, const std::string& name) {
-    return store.read_chunks(name, names);
+  auto read = [request = std::move(request)](const PackageStore& store, const std::string& name) {
+    return store.read_chunks(name, request);
   };
   transfer(if_permitted(node, hash, std::move(read)), std::move(done));
 }

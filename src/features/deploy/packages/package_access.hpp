@@ -9,12 +9,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/result.hpp"
 #include "base/threads/executor.hpp"
 #include "deploy/packages/package_fetches.hpp"
 #include "deploy/packages/package_store.hpp"
+#include "model/caller.hpp"
 
 namespace p2p {
 
@@ -25,7 +25,7 @@ class PackageAccess final {
 
   using Done = std::move_only_function<void(Result<Value>)>;
   using BytesDone = std::move_only_function<void(Result<std::string>)>;
-  using IsDeployed = std::function<bool(std::string_view node, std::string_view hash)>;
+  using IsDeployed = std::function<bool(const Caller& node, std::string_view hash)>;
 
   PackageAccess(Executor& loop, PackageStore store, PackageFetches& fetches, IsDeployed is_deployed)
       : loop_(loop), store_(std::move(store)), fetches_(fetches), is_deployed_(std::move(is_deployed)) {}
@@ -43,10 +43,9 @@ class PackageAccess final {
   void share(std::string_view hash, std::chrono::seconds time, Done done);
 
   /// These read for another node, as PackageStore does; not_found unless the package is shared, or deployed to that node.
-  void read(std::string_view node, std::string_view hash, std::uint64_t offset, BytesDone done);
-  void read_index(std::string_view node, std::string_view hash, BytesDone done);
-  void read_chunks(std::string_view node, std::string_view hash, std::vector<std::string> names,
-                   BytesDone done);
+  void read(const Caller& node, std::string_view hash, std::uint64_t offset, BytesDone done);
+  void read_index(const Caller& node, std::string_view hash, BytesDone done);
+  void read_chunks(const Caller& node, std::string_view hash, ChunkRequest request, BytesDone done);
 
  private:
   using Read = std::function<Result<std::string>(const PackageStore& store, const std::string& hash)>;
@@ -55,8 +54,8 @@ class PackageAccess final {
   template <class Work, class Then>
   void transfer(Work work, Then done);
   /// `read`, behind the check of the node's rights.
-  [[nodiscard]] std::function<Result<std::string>()> if_permitted(std::string_view node,
-                                                                  std::string_view hash, Read read) const;
+  [[nodiscard]] std::function<Result<std::string>()> if_permitted(const Caller& node, std::string_view hash,
+                                                                  Read read) const;
 
   Executor& loop_;
   PackageStore store_;

@@ -17,6 +17,7 @@ constexpr PeerRoute replica_route{.verb = "POST",
                                   .scope = "admin:services",
                                   .timeout = std::chrono::seconds(150)};
 constexpr std::chrono::seconds package_lookup_timeout{3};
+constexpr std::chrono::seconds replica_start_time{60}, replica_start_interval{15};
 constexpr std::chrono::minutes replica_check_interval{10}, longest_replication_wait{1};
 
 }  // namespace
@@ -126,12 +127,27 @@ void PackageReplicas::read_settings(const std::string& hash, bool may_fetch,
 
 void PackageReplicas::keep(const std::vector<std::string>& hashes) {
   const Instant now = node_.clock.now();
-  std::erase_if(check_at_, [now](const auto& each) { return each.second <= now; });
+  std::erase_if(check_at_, [&](const auto& each) {
+    if (each.second > now) return false;
+    if (std::ranges::count(hashes, each.first) == 0) was_here_.erase(each.first);
+    return true;
+  });
   for (const std::string& hash : hashes)
     if (check_at_.emplace(hash, now + replica_check_interval).second)
-      fetches_.get(hash, [this](const Result<void>& fetched) {
-        if (!fetched)
+      fetches_.get(hash, [this, hash](const Result<void>& fetched) {
+        if (fetched) {
+          was_here_.insert(hash);
+          return;
+        }
+        // Just after a start, the nodes that have it may not be known yet.
+        if (const Instant now = node_.clock.now(); now < started_at_ + replica_start_time)
+          check_at_[hash] = now + replica_start_interval;
+        if (was_here_.erase(hash) > 0) {
+          node_.log.warn("Deploy", "this coordinator has lost a package, so check its disk: {}",
+                         fetched.error().message());
+        } else {
           node_.log.debug("Deploy", "this coordinator has no copy of {}", fetched.error().message());
+        }
       });
 }
 

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -53,7 +54,9 @@ class PackageReplicas {
   ClusterContext& node_;
   const PackageStore store_;
   PackageFetches& fetches_;
+  const Instant started_at_ = node_.clock.now();
   std::map<std::string, Instant> check_at_;  // by hash
+  std::set<std::string> was_here_;           // at the last check
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -104,22 +104,26 @@ void share_package(PackageAccess& packages, ApiContext& api, const Request& requ
 void send_piece(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
   const auto offset = read_number(call.path_params[1]);
   if (!offset) return reply(fail(no_number("offset")));
-  packages.read(call.from.subject, call.path_params[0], *offset, std::move(reply));
+  packages.read(call.from, call.path_params[0], *offset, std::move(reply));
 }
 
 void send_index(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
-  packages.read_index(call.from.subject, call.path_params[0], std::move(reply));
+  packages.read_index(call.from, call.path_params[0], std::move(reply));
 }
 
 void send_chunks(PackageAccess& packages, const PeerCall& call, NodeDone reply) {
-  const Value& asked = call.body["chunks"];
-  if (!asked.is_array() || asked.size() == 0 || asked.size() > max_batch_chunks ||
-      !std::ranges::all_of(asked.as_array(), &Value::is_string))
-    return reply(
-        fail(Errc::invalid_request, fmt::format("chunks: expected 1 to {} names", max_batch_chunks)));
-  std::vector<std::string> names;
-  for (const Value& name : asked.as_array()) names.emplace_back(name.as_string());
-  packages.read_chunks(call.from.subject, call.path_params[0], std::move(names), std::move(reply));
+  const Value &index = call.body["index"], &numbers = call.body["chunks"];
+  const auto is_number = [](const Value& each) {
+    return each.kind() == Value::Kind::integer && each.as_int() >= 0;
+  };
+  if (!index.is_string() || !numbers.is_array() || numbers.size() == 0 || numbers.size() > max_batch_chunks ||
+      !std::ranges::all_of(numbers.as_array(), is_number))
+    return reply(fail(Errc::invalid_request,
+                      fmt::format("chunks: expected an index and 1 to {} numbers", max_batch_chunks)));
+  ChunkRequest request{std::string(index.as_string()), {}};
+  for (const Value& number : numbers.as_array())
+    request.numbers.push_back(static_cast<std::size_t>(number.as_int()));
+  packages.read_chunks(call.from, call.path_params[0], std::move(request), std::move(reply));
 }
 
 }  // namespace

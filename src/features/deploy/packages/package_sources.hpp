@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.hpp"
+#include "deploy/chunks/chunk_index.hpp"
 
 namespace p2p {
 
@@ -21,7 +22,7 @@ struct PackageSources {
   std::function<bool(const std::string& node)> is_coordinator = [](const std::string&) { return false; };
   /// As PackageStore::read_index and read_chunks do there.
   std::function<void(const std::string& node, const std::string& hash, Done)> read_index{};
-  std::function<void(const std::string& node, const std::string& hash, std::vector<std::string> names, Done)>
+  std::function<void(const std::string& node, const std::string& hash, const ChunkRequest&, Done)>
       read_chunks{};
 };
 

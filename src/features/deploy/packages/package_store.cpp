@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <map>
 #include <system_error>
 
 #include <fcntl.h>
@@ -11,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/files/file_io.hpp"
+#include "base/files/transient_error.hpp"
 #include "base/files/unique_fd.hpp"
 #include "base/secrets/digest.hpp"
 
@@ -93,7 +93,8 @@ fs::path PackageStore::partial_file(std::string_view hash) const {
 PackageStore::Progress PackageStore::progress(std::string_view hash) const {
   if (!is_package_hash(hash)) return {};
   if (const std::uint64_t size = size_of(complete_file(hash)); size > 0) return {size, size, true};
-  if (const Result<ChunkIndex> index = chunked_.index(hash))
+  if (const Result<ChunkIndex> index = chunked_.index(hash);
+      index && chunked_.chunks().missing(*index).empty())
     return {index->package_size(), index->package_size(), true};
   return {0, size_of(partial_file(hash)), false};
 }
@@ -180,7 +181,7 @@ Result<ArchiveFile> PackageStore::load(std::string_view hash, FileHashes hashes)
   const fs::path path = complete_file(hash);
   UniqueFd file(is_package_hash(hash) ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW) : -1);
   if (!file) return load_chunked(hash, hashes);
-  const ArchiveFile archive(std::move(file));
+  ArchiveFile archive(std::move(file));
   const Result<std::string> found = archive.size() > max_package_bytes ? "" : hash_and_list(archive, hashes);
   if (!found) return fail(found.error());
   if (*found == hash) return archive;
@@ -223,7 +224,7 @@ Result<std::vector<std::size_t>> PackageStore::assemble(std::string_view hash, c
   if (!archive)  // another sender has just replaced the damaged chunk
     return fail(Errc::unavailable, archive.error().message());
   if (auto written = chunked_.write_index(hash, index); !written) {
-    chunked_.remove_unused_chunks(WallTime::max());
+    if (is_full_disk(written.error())) chunked_.remove_unused_chunks(WallTime::max());
     return fail(not_stored(written.error()));
   }
   return std::vector<std::size_t>();
@@ -233,7 +234,7 @@ Result<void> PackageStore::add_chunks(const std::string& owner,
                                       const std::vector<CompressedChunk>& chunks) const {
   const Result<void> added = chunked_.chunks().add(owner, chunks);
   if (added) return {};
-  remove_unused_chunks(WallTime::max());
+  if (is_full_disk(added.error())) remove_unused_chunks(WallTime::max());
   return fail(not_stored(added.error()));
 }
 
@@ -244,18 +245,16 @@ Result<std::string> PackageStore::read_index(std::string_view hash) const {
   return write_chunk_index(*index);
 }
 
-Result<std::string> PackageStore::read_chunks(std::string_view hash,
-                                              std::span<const std::string> names) const {
+Result<std::string> PackageStore::read_chunks(std::string_view hash, const ChunkRequest& request) const {
   const Result<ChunkIndex> index = chunked_.index(hash);
   if (!index) return fail(index.error());
-  std::map<std::string, ChunkId> of_package;
-  for (const Chunk& chunk : index->chunks) of_package.emplace(name_of_chunk(chunk.id), chunk.id);
+  if (digest_of_index(*index) != request.index)
+    return fail(Errc::not_found, "package " + std::string(short_hash(hash)) + ": has other chunks here");
   std::vector<ChunkId> ids;
-  for (const std::string& name : names) {
-    const auto found = of_package.find(name);
-    if (found == of_package.end())
-      return fail(Errc::not_found, "package " + std::string(short_hash(hash)) + ": has no such chunk here");
-    ids.push_back(found->second);
+  for (const std::size_t number : request.numbers) {
+    if (number >= index->chunks.size())
+      return fail(Errc::invalid_request, "chunks: a number is beyond the index");
+    ids.push_back(index->chunks[number].id);
   }
   return chunked_.chunks().read_batch(index->owner, ids);
 }

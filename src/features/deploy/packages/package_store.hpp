@@ -13,7 +13,6 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,9 +65,8 @@ class PackageStore {
                                         const std::vector<CompressedChunk>& chunks) const;
   /// The index of a complete package, as nodes exchange it; empty if the package is kept whole. not_found when it is not here.
   [[nodiscard]] Result<std::string> read_index(std::string_view hash) const;
-  /// A batch that begins with the chunks of these names; not_found unless all belong to that package.
-  [[nodiscard]] Result<std::string> read_chunks(std::string_view hash,
-                                                std::span<const std::string> names) const;
+  /// A batch that begins with the requested chunks; not_found unless the package has that index here.
+  [[nodiscard]] Result<std::string> read_chunks(std::string_view hash, const ChunkRequest& request) const;
 
   void discard(std::string_view hash) const;
   /// Keeps a complete package at least until then. Meanwhile any node of the cluster may read it.

@@ -17,6 +17,16 @@ namespace {
 using testing::HasSubstr;
 using namespace test_deploy;
 
+TEST(Package, a_file_that_is_written_while_it_is_packed_is_named) {
+  const TempFolder temp;
+  for (const char* name : {"a/busy", "a/quiet"}) put(temp / name, std::string(package_piece, 'x'));
+  const auto append = [&](std::string_view, std::size_t) {
+    std::ofstream(temp / "a/busy", std::ios::app) << "more";
+    return Result<void>();
+  };
+  EXPECT_EQ(pack_folder(temp / "a", append).value().changed_paths, std::vector<std::string>{"busy"});
+}
+
 TEST(Package, equal_content_has_an_equal_hash_whatever_the_order_and_the_times) {
   const TempFolder temp;
   put(temp / "a/main.py", "one");

@@ -51,13 +51,15 @@ void EnvironmentCleaner::folder_changed(const std::string& service) {
 
 void EnvironmentCleaner::begin_round() {
   if (timer_ != 0) loop_.cancel(std::exchange(timer_, 0));
-  if (needs_)
+  if (needs_) {
+    unread_.merge(std::exchange(changed_, {}));
     return run_on_pool(
-        loop_, alive_,
-        [places = places_, changed = std::exchange(changed_, {})] {
-          return survey_environments(places, changed);
-        },
-        [this](const EnvironmentSurvey& survey) { decide(survey); });
+        loop_, alive_, [places = places_, changed = unread_] { return survey_environments(places, changed); },
+        [this](const EnvironmentSurvey& survey) {
+          if (survey.folders) unread_.clear();
+          decide(survey);
+        });
+  }
   run_on_pool(
       loop_, alive_,
       [places = places_] {

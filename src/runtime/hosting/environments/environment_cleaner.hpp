@@ -70,6 +70,7 @@ class EnvironmentCleaner {
   const std::function<KeptVersions()> kept_;
   std::optional<EnvironmentNeeds> needs_;  // none before the first round
   std::set<std::string> changed_;
+  std::set<std::string> unread_;         // changed folders that no survey has reached yet
   std::string saved_;                    // the record's text on the disk
   std::map<std::string, DueSweep> due_;  // by place: a service's name, or empty for the state directory
   std::optional<RunningSweep> sweep_;

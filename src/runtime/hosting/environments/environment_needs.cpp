@@ -83,7 +83,7 @@ void EnvironmentNeeds::note_folder(const FolderEnvironment& found) {
   const bool is_same = !names.empty() && has_environment_names(service.folder, names);
   if (!is_same && (found.names || is_first_)) service.folder = names;
   if (found.package.empty()) return;
-  // An edit, or an update of Python, gives a version other names. It keeps its first ones, and the latest.
+  // An edit, or an update of Python, gives a version other names. It keeps the first five, and the latest.
   EnvironmentNames& version = service.versions[found.package];
   if (has_environment_names(version, names)) return;
   constexpr std::size_t most_at_once = 5;  // two for each account, and `unknown_environment`

@@ -1,14 +1,17 @@
 #include "hosting/environments/environment_survey.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include "archive/package.hpp"
 #include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
 #include "base/files/staged_file.hpp"
+#include "base/files/unique_fd.hpp"
 #include "base/json/json.hpp"
 #include "hosting/accounts/account_data.hpp"
 #include "hosting/folder/folder_check.hpp"
@@ -43,6 +46,14 @@ std::string regular_file_text(const fs::path& path) {
   return fs::is_regular_file(path, ignored) ? read_text(path) : "";
 }
 
+/// Its text would be empty, as that of a missing file.
+bool cannot_be_read(const fs::path& path) {
+  const UniqueFd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!file) return errno != ENOENT && errno != ENOTDIR;
+  std::error_code ignored;
+  return fs::is_regular_file(path, ignored) && !read_at(file.get(), 0, 1, path.native());
+}
+
 std::string deployed_package_in(const fs::path& folder) {
   const Value mark = json::parse(regular_file_text(folder / deployed_mark)).value_or(Value());
   return mark.is_object() && mark["package"].is_string() ? std::string(mark["package"].as_string()) : "";
@@ -52,6 +63,8 @@ std::string deployed_package_in(const fs::path& folder) {
 std::optional<std::vector<std::string>> environment_names_of(const EnvironmentPlaces& places,
                                                              const std::string& service) {
   const std::string folder = places.services_dir + '/' + service;
+  if (cannot_be_read(folder + "/requirements.txt") || cannot_be_read(fs::path(folder) / service_toml_name))
+    return std::nullopt;
   const std::string requirements = regular_file_text(folder + "/requirements.txt");
   const PipInputs inputs = read_pip_inputs(requirements, folder);
   std::vector<std::string> names;

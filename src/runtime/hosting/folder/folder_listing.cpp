@@ -18,6 +18,7 @@
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/folder/misnamed_files.hpp"
 #include "hosting/folder/open_beneath.hpp"
+#include "hosting/folder/running_installation.hpp"
 #include "hosting/settings/service_toml.hpp"
 
 namespace p2p {
@@ -284,6 +285,7 @@ FolderListing list_folder(const UniqueFd& services, const std::string& name, con
   struct stat facts{};
   if (::fstatat(services.get(), name.c_str(), &facts, AT_SYMLINK_NOFOLLOW) != 0) return listing;
   Lister lister(listing, services, shown, us);
+  listing.is_being_installed = is_being_installed(services, name);
   struct stat target{};
   if (S_ISLNK(facts.st_mode) && ::fstatat(services.get(), name.c_str(), &target, 0) == 0 &&
       !S_ISDIR(target.st_mode))

@@ -35,6 +35,7 @@ struct FolderListing {
   bool exists = false;
   bool unknown = false;              ///< the services folder could not be opened
   bool is_program = false;           ///< its service.toml has [program]
+  bool is_being_installed = false;   ///< see running_installation.hpp
   bool cannot_open = false;          ///< the folder cannot be opened; `problem` says why
   std::vector<std::string> files;    ///< "main.cpp", "util/text.hpp"; sorted
   std::vector<std::string> folders;  ///< "" for itself, "util"

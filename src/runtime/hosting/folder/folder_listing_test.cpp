@@ -2,7 +2,9 @@
 
 #include <filesystem>
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/file.h>
 #include <sys/mount.h>
 #include <unistd.h>
 
@@ -163,6 +165,17 @@ TEST(FolderListing, a_folder_with_only_a_library_is_recognised) {
   EXPECT_TRUE(list_service(services.path(), "a").is_single_library());
   services.write("a/main.cpp", "");
   EXPECT_FALSE(list_service(services.path(), "a").is_single_library());
+}
+
+TEST(FolderListing, says_that_a_deployment_is_at_work_only_while_it_holds_the_lock) {
+  const TempFolder services;
+  for (const char* file : {"a/main.py", "b/main.py", ".deploy/new/a.old/main.py", ".deploy/lock"})
+    services.write(file, "");
+  EXPECT_FALSE(list_service(services.path(), "a").is_being_installed);
+  const UniqueFd lock(::open(services.path(".deploy/lock").c_str(), O_RDONLY | O_CLOEXEC));
+  ASSERT_EQ(::flock(lock.get(), LOCK_EX), 0);
+  EXPECT_TRUE(list_service(services.path(), "a").is_being_installed);
+  EXPECT_FALSE(list_service(services.path(), "b").is_being_installed);
 }
 
 TEST(ServicesListing, holds_the_folders_that_can_be_services) {

@@ -18,6 +18,7 @@ from typing import IO
 from .errors import InvalidParams
 from .local_files import open_source, reason
 from .packages import Package
+from .results import warn
 from .service_folder import MAX_PACKAGE_BYTES, Entry, ServiceFolder
 from .waiting import blocking
 
@@ -52,25 +53,29 @@ def _header(entry: Entry, size: int = 0) -> bytes:
     return long_names + _block(name, _TYPE_FLAGS[entry.kind], entry.mode, size, target)
 
 
-def _file(entry: Entry, path: str) -> Iterator[bytes]:
+def _file(entry: Entry, path: str, changed: list[str]) -> Iterator[bytes]:
     try:
         with open_source(path, follows_link=False) as file:
-            size = left = os.fstat(file.fileno()).st_size
+            before = os.fstat(file.fileno())
+            size = left = before.st_size
             yield _header(entry, size)
             while left:
                 if not (piece := file.read(min(left, _PIECE_BYTES))):
                     raise InvalidParams(f"{path} was changed while it was packed", "try again")
                 left -= len(piece)
                 yield piece
+            after = os.fstat(file.fileno())
+            if (after.st_size, after.st_mtime_ns) != (size, before.st_mtime_ns):
+                changed.append(entry.path)
             yield bytes(-size % _BLOCK)
     except OSError as error:
         raise InvalidParams(f"{path} cannot be read: {reason(error)}") from None
 
 
-def _pieces(folder: ServiceFolder) -> Generator[bytearray, None, None]:
+def _pieces(folder: ServiceFolder, changed: list[str]) -> Generator[bytearray, None, None]:
     piece = bytearray()
     for entry in folder.entries:
-        for part in _file(entry, folder.source(entry)) if entry.kind == stat.S_IFREG else [_header(entry)]:
+        for part in _file(entry, folder.source(entry), changed) if entry.kind == stat.S_IFREG else [_header(entry)]:
             piece += part
             if len(piece) >= _PIECE_BYTES:
                 yield piece
@@ -79,7 +84,8 @@ def _pieces(folder: ServiceFolder) -> Generator[bytearray, None, None]:
 
 
 async def pack(folder: ServiceFolder, spool: IO[bytes]) -> Package:
-    digest, pieces = hashlib.sha256(), _pieces(folder)
+    changed: list[str] = []
+    digest, pieces = hashlib.sha256(), _pieces(folder, changed)
 
     def write_piece() -> bool:
         piece = next(pieces, b"")
@@ -96,4 +102,7 @@ async def pack(folder: ServiceFolder, spool: IO[bytes]) -> Package:
         while await blocking(write_piece):
             if spool.tell() > MAX_PACKAGE_BYTES:
                 raise folder.too_large("1 GiB")
+    for path in changed:
+        warn(f"{path} was written while it was packed, so the package may have a mix of its old and new content; "
+             "deploy again when it is complete, or list it in .deployignore")
     return Package(folder.name, digest.hexdigest(), spool.tell(), spool)

@@ -146,22 +146,27 @@ Result<bool> run_batch(std::span<const ApplyStep> steps, const ApplyConnection& 
   return true;
 }
 
-Result<void> run_together(std::span<const ApplyStep> steps, const ApplyConnection& connection,
-                          ChangedDigests& digests, PlanRun& run) {
-  if (steps.size() > 1) {
-    const Result<bool> is_made = run_batch(steps, connection, digests, run.outcome);
-    if (!is_made)
-      return fail(is_made.error().code(),
-                  fmt::format("sent together with the next {} steps: {}", steps.size() - 1,
-                              is_made.error().message()),
-                  is_made.error().detail());
-    if (*is_made) {
-      run.done += steps.size();
-      return {};
-    }
+/// A batch's steps are shown once it has been made, since a refused one is repeated step by step.
+Result<void> run_together(std::span<const ApplyStep> steps, std::size_t total,
+                          const ApplyConnection& connection, ChangedDigests& digests, PlanRun& run) {
+  const auto show = [&](const ApplyStep& step) {
+    connection.cli.terminal.note(
+        fmt::format("[{}/{}] {}\n", run.done + 1, total, cell_text(Value(step.title))));
+  };
+  const Result<bool> is_made = steps.size() > 1 ? run_batch(steps, connection, digests, run.outcome) : false;
+  if (!is_made) {
+    Array titles;
+    for (const ApplyStep& step : steps) titles.emplace_back(step.title);
+    Error error(
+        is_made.error().code(),
+        fmt::format("sent together with the next {} steps: {}", steps.size() - 1, is_made.error().message()),
+        is_made.error().detail());
+    return fail(error.with("sent_together", std::move(titles)));
   }
   for (const ApplyStep& step : steps) {
-    if (auto made = run_step(step, connection, digests, run.outcome); !made) return made;
+    show(step);
+    if (auto made = *is_made ? Result<void>() : run_step(step, connection, digests, run.outcome); !made)
+      return made;
     ++run.done;
   }
   return {};
@@ -231,12 +236,8 @@ PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection) {
   while (run.done < plan.steps.size() && !run.error) {
     const std::span<const ApplyStep> rest = std::span(plan.steps).subspan(run.done),
                                      steps = rest.first(batch_length(rest));
-    std::string titles;
-    for (std::size_t i = 0; i < steps.size(); ++i)
-      titles +=
-          fmt::format("[{}/{}] {}\n", run.done + i + 1, plan.steps.size(), cell_text(Value(steps[i].title)));
-    connection.cli.terminal.note(titles);
-    if (auto made = run_together(steps, connection, digests, run); !made) run.error = made.error();
+    if (auto made = run_together(steps, plan.steps.size(), connection, digests, run); !made)
+      run.error = made.error();
   }
   return run;
 }

@@ -1,6 +1,7 @@
 #include "cli/commands/deploy/chunk_upload.hpp"
 
 #include <future>
+#include <set>
 #include <span>
 
 #include <fmt/format.h>
@@ -24,6 +25,7 @@ class ChunkUpload {
       const Result<std::vector<Chunk>> missing = send_index();
       if (!missing && round == 0 && is_unknown_route(missing.error())) return false;
       if (!missing) return fail(missing.error());
+      if (round == 0) reused_bytes_ = size_without(*missing);
       if (missing->empty()) return true;
       if (round == max_upload_rounds) return sender_.not_stored();
       if (auto sent = send_chunks(*missing); !sent) return fail(sent.error());
@@ -31,9 +33,8 @@ class ChunkUpload {
   }
 
   [[nodiscard]] std::string summary() const {
-    const std::size_t reused = package_.size - std::min(new_bytes_, package_.size);
     if (new_bytes_ == 0) return fmt::format("upload: the node already had all {}\n", shown(package_.size));
-    return fmt::format("upload: reused {} of {}; sent {}, compressed to {}\n", shown(reused),
+    return fmt::format("upload: reused {} of {}; sent {}, compressed to {}\n", shown(reused_bytes_),
                        shown(package_.size), shown(new_bytes_), shown(sent_bytes_));
   }
 
@@ -46,6 +47,15 @@ class ChunkUpload {
   static std::string shown(std::size_t bytes) { return text_of_bytes(static_cast<double>(bytes)); }
   static bool is_unknown_route(const Error& error) {
     return error.code() == Errc::not_found || error.code() == Errc::method_not_allowed;
+  }
+
+  /// The node names a chunk once, however often the package contains it.
+  [[nodiscard]] std::size_t size_without(const std::vector<Chunk>& missing) const {
+    std::set<ChunkId> ids;
+    for (const Chunk& chunk : missing) ids.insert(chunk.id);
+    std::size_t size = 0;
+    for (const Chunk& chunk : package_.chunks) size += ids.contains(chunk.id) ? 0 : chunk.size;
+    return size;
   }
 
   /// Returns the chunks that the node lacks; none once it has verified the package.
@@ -109,6 +119,7 @@ class ChunkUpload {
   CliContext& cli_;
   PackageSender& sender_;
   const LocalPackage& package_;
+  std::size_t reused_bytes_ = 0;
   std::size_t new_bytes_ = 0, sent_bytes_ = 0;  // before and after compression
 };
 

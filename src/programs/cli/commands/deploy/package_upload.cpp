@@ -127,6 +127,12 @@ Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::pat
       });
   if (spooled > 0) show_package_step(cli, {});
   if (!package) return fail(package.error());
+  for (const std::string& path : package->changed_paths)
+    cli.terminal.err(
+        fmt::format("warning: {} was written while it was packed, so the package may have a mix of its old "
+                    "and new content; "
+                    "deploy again when it is complete, or list it in .deployignore\n",
+                    cell_text(Value(path))));
   LocalPackage packed{*std::move(package),
                       *spool ? ArchiveFile(*std::move(spool)) : ArchiveFile(std::move(bytes)),
                       std::move(cutter).finish()};
