@@ -4,6 +4,7 @@ services folder of its own, as on machines of their own."""
 import json
 import os
 import pty
+import select
 import subprocess
 import time
 import unittest
@@ -91,7 +92,10 @@ class Deploy(ClusterCase):
         os.write(ours, reply.encode() + b"\n")
         process = self.start_program(*words, terminal=theirs)
         process.communicate(timeout=180)
-        return process.returncode, os.read(ours, 65536).decode()
+        asked = b""
+        while select.select([ours], [], [], 0)[0]:  # one read may get only the echo
+            asked += os.read(ours, 65536)
+        return process.returncode, asked.decode()
 
     def test_a_copy_leaves_a_drained_node_without_a_failed_call_and_outlives_a_dead_one(self):
         self.deploy("one", "--copies", "1", "--role", "worker", "--replace-after", "1s")

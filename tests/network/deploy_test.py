@@ -59,7 +59,8 @@ class Deploying(NetworkCase):
     def assert_disk_full(self, machine, ran, code):
         self.assertEqual(ran.returncode, code, ran.stdout + ran.stderr)
         self.assertIn("No space left on device", ran.stdout + ran.stderr)
-        left = [*(machine.state / "packages").glob("*.part"), *(machine.home / "services/.deploy/new").glob("*")]
+        left = [*(path for pattern in ("*.part", "*.index", "chunks/*/*") for path in (machine.state / "packages").glob(pattern)),
+                *(machine.home / "services/.deploy/new").glob("*")]
         self.assertEqual(left, [])
 
     def test_a_full_disk_on_a_node_fails_its_batch_and_leaves_nothing_behind(self):
@@ -71,7 +72,7 @@ class Deploying(NetworkCase):
             first.run(*deploy)
             data = self.folder(first, "two") / "data"
             for size in (12_000_000, 5_000_000):  # too much to download, and too much to unpack
-                data.write_bytes(bytes(size))
+                data.write_bytes(os.urandom(size))
                 self.assert_disk_full(second, first.ran(*deploy), 7)
                 self.assertEqual(len(list((second.state / "packages").glob("*.tar"))), 1)
             data.unlink()
@@ -86,7 +87,7 @@ class Deploying(NetworkCase):
         with Machines("web1", "laptop") as net, small_disk(net["web1"]):
             first, folder = net["web1"], self.folder(net["laptop"], "one")
             first.start("coordinator", "--listen", "0.0.0.0", "--node-id", "web1")
-            (folder / "data").write_bytes(bytes(12_000_000))
+            (folder / "data").write_bytes(os.urandom(12_000_000))
             refused = first.ran("deploy", folder)
             self.assert_disk_full(first, refused, 3)
             self.assertRegex(refused.stderr, r"disk full \(No space left on device\).*nothing was deployed")

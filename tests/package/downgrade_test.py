@@ -25,6 +25,7 @@ class Downgrades(unittest.TestCase):
     def machine(self, version, files, runs=True):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name, text in files.items():
+            (folder / name).parent.mkdir(exist_ok=True)
             (folder / name).write_text(text)
         return Downgrade(version, "known=4\n", folder, folder, {folder: runs})
 
@@ -84,6 +85,12 @@ class Downgrades(unittest.TestCase):
             table = {"deployments": [{"service": "db", "package": package, "stateful": ["7f3a"]}]}
             found = self.machine("1.4.0", {"deployments.json": json.dumps(table)}).losses()
             self.assertEqual(found, losses)
+
+    def test_a_service_with_a_kept_version_in_chunks_is_named(self):
+        table = {"deployments": [{"service": "shop", "package": "7f3a", "previous": ["91c0"]},
+                                 {"service": "db", "package": "d0"}]}
+        files = {"deployments.json": json.dumps(table), "packages/91c0.index": "", "packages/d0.tar": ""}
+        self.assertRegex(self.machine("1.4.0", files).losses()[0], "deploy them again: shop$")
 
     def test_a_version_on_trial_is_named(self):
         files = {"deployments.json": '{"deployments": [{"service": "shop", "rollout": {"on_trial": true}}]}'}

@@ -1,5 +1,8 @@
-"""A cluster with release 1.4.0 refuses what applications need, before anything changes. Run it like mixed_test.py."""
+"""A cluster with release 1.4.0 refuses what applications need, before anything changes, and exchanges large packages.
 
+Run it like mixed_test.py."""
+
+import random
 import tarfile
 import unittest
 
@@ -101,6 +104,37 @@ class Applications(NetworkCase):
         self.assertEqual(self.package(), package)
         deployed = self.deploy(program_files(PROGRAM, version=2))
         self.assertEqual(deployed.returncode, 0, deployed)
+
+    def deploy_large(self, version):
+        """Returns what the command has printed, once the worker has exactly these bytes."""
+        data = random.Random(1).randbytes(3_000_000).hex() + version
+        ran = self.deploy(program_files(PROGRAM) | {"data": data})
+        self.assertEqual(ran.returncode, 0, ran)
+        self.assertTrue((self.web.home / "services/shop/data").read_text() == data)
+        return ran.stderr
+
+    def test_an_old_worker_gets_the_whole_of_a_package_that_came_in_chunks(self):
+        self.start(NEW, OLD)
+        self.deploy_large("1")
+        self.assertIn("upload: reused 5.", self.deploy_large("2"))
+
+    def test_an_old_coordinator_gets_and_passes_on_whole_packages(self):
+        self.start(OLD, NEW)
+        self.assertIn("the whole package is sent", self.deploy_large("1"))
+
+    def test_the_packages_of_an_old_client_stay_readable_after_a_downgrade(self):
+        self.start(NEW, NEW)
+        self.ctl.program = OLD
+        for version in "12":
+            self.deploy_large(version)
+        for machine in self.ctl, self.web:
+            machine.stop()
+            machine.program = OLD
+        self.ctl.start("coordinator", "--listen", "0.0.0.0", "--node-id", "ctl")
+        self.web.start("worker", "--coord", self.ctl.at)
+        self.ctl.wait_nodes("ctl", "web")
+        self.ctl.run("deploy", "rollback", "shop", "--yes")
+        self.assertEqual((self.web.home / "services/shop/data").read_text()[-1], "1")
 
 
 if __name__ == "__main__":

@@ -19,7 +19,7 @@ constexpr std::size_t chunk_record_bytes = size_field_bytes + ChunkId().size();
 constexpr std::uint16_t cut_pattern = 0b0000'1011'0011'1101;
 
 std::array<std::uint8_t, 256> make_bits_of_bytes() {
-  const Digest seed = sha256("p2p_admin chunks");
+  const Digest seed = sha256("package chunks");
   std::array<std::uint8_t, 256> bits{};
   for (std::size_t value = 0; value < bits.size(); ++value)
     bits[value] = (seed[value / 8] >> (value % 8)) & 1U;

@@ -16,7 +16,7 @@ from .waiting import blocking
 _MIN_CHUNK_BYTES, _MAX_CHUNK_BYTES = 32 * 1024, 256 * 1024
 _WHOLE_PACKAGE_BYTES = 1024 * 1024  # up to this size, a package is sent whole
 _MAX_ROUNDS = 4  # more than one is needed if a stored chunk was damaged, or another coordinator has taken over
-_SEED = int.from_bytes(hashlib.sha256(b"p2p_admin chunks").digest(), "little")
+_SEED = int.from_bytes(hashlib.sha256(b"package chunks").digest(), "little")
 _BIT_OF_BYTE = bytes(b"01"[_SEED >> value & 1] for value in range(256))
 _CUT_PATTERN = b"0000101100111101"
 
