@@ -7,7 +7,7 @@ import { build } from 'esbuild';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const to = process.argv[2] ?? join(here, 'dist');
-const inside = ['preact', '@preact/signals-core', '@preact/signals', 'uplot', '@xterm/xterm', '@xterm/addon-fit'];
+const inside = ['preact', '@preact/signals-core', '@preact/signals', 'uplot', '@xterm/xterm', '@xterm/addon-fit', 'lucide', '@fontsource-variable/inter'];
 
 // xterm.js writes inline styles, which the page's Content-Security-Policy forbids. These edits make it use the CSS object
 // model instead; src/xterm.ts defines the element.
@@ -40,6 +40,8 @@ await build({
   target: 'es2022',
   jsx: 'automatic',
   jsxImportSource: 'preact',
+  loader: { '.woff2': 'file' },
+  assetNames: '[name]',
   legalComments: 'none',
 });
 // The identity provider returns to callback.html. It is the same page, which tells the two apart by its address.

@@ -1,5 +1,9 @@
 // The frame around all pages: navigation, filter, state of the connection, and the dialogs that may come up anywhere.
 import { effect } from '@preact/signals';
+import {
+  Bell, BookOpen, Boxes, Braces, ChartGantt, CircleUser, ClipboardList, Cog, type IconNode, KeyRound, LayoutDashboard, ListChecks, Menu, PackageCheck, Power, RadioTower,
+  Rocket, ScrollText, Search, Server, SlidersHorizontal, SquareTerminal, Waypoints, X,
+} from 'lucide';
 import { render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
@@ -33,8 +37,9 @@ import { TracePage, Traces } from './pages/traces.tsx';
 import { UnitPage } from './pages/unit.tsx';
 import { Units } from './pages/units.tsx';
 import { Dialog, Question } from './parts/dialog.tsx';
+import { Icon } from './parts/icon.tsx';
 import { Empty } from './parts/problem.tsx';
-import { problems } from './problems.ts';
+import { problems, type Trouble } from './problems.ts';
 import { link, parameter, route, setParameters } from './route.ts';
 import { begin, session } from './session.ts';
 import { callbackPath } from './sso.ts';
@@ -67,6 +72,11 @@ const groups: [Place, Place[]][] = [
   ['act', ['run', 'runbooks', 'units', 'patch', 'reboot', 'deployments', 'broadcast']],
   ['setUp', ['notifications', 'access', 'settings', 'api']],
 ];
+const icons: Partial<Record<Place, IconNode>> = {
+  overview: LayoutDashboard, nodes: Server, services: Boxes, jobs: ListChecks, logs: ScrollText, traces: ChartGantt, audit: ClipboardList,
+  run: SquareTerminal, runbooks: BookOpen, units: Cog, patch: PackageCheck, reboot: Power, deployments: Rocket, broadcast: RadioTower,
+  notifications: Bell, access: KeyRound, settings: SlidersHorizontal, api: Braces,
+};
 const shortcuts: Record<string, Place> = { o: 'overview', n: 'nodes', s: 'services', l: 'logs', t: 'traces', a: 'audit', r: 'run', u: 'units', d: 'deployments', b: 'broadcast' };
 const hrefOf = (page: string) => link(page === 'overview' ? [] : [page]);
 
@@ -108,30 +118,28 @@ function Connection() {
   );
 }
 
-function ProblemCount({ n }: { n: number }) {
-  return n > 0 && <b class="count" aria-label={t('trouble', { n })}>{n}</b>;
+function ProblemCount({ of: troubles }: { of: Trouble[] }) {
+  const n = troubles.length;
+  return n > 0 && <b class={troubles.some((one) => one.level === 'bad') ? 'count' : 'count warn'} aria-label={t('trouble', { n })}>{n}</b>;
 }
 
 /** Only a narrow screen shows it. */
 function MenuButton({ isOpen, toggle }: { isOpen: boolean; toggle: () => void }) {
   return (
     <button type="button" id="menu" class="menu" aria-expanded={isOpen} aria-controls="pages" onClick={toggle}>
-      <svg viewBox="0 0 16 16" aria-hidden="true"><path d={isOpen ? 'M3 3l10 10M13 3L3 13' : 'M1 3h14M1 8h14M1 13h14'} /></svg>
-      {t('menu')} <ProblemCount n={problems.value.length} />
+      <Icon of={isOpen ? X : Menu} />
+      {t('menu')} <ProblemCount of={problems.value} />
     </button>
   );
 }
 
 function Navigation({ onChosen }: { onChosen: () => void }) {
   const current = route.value.parts[0] ?? 'overview';
-  const entry = (page: Place) => {
-    const n = problems.value.filter((one) => one.place === page).length;
-    return (
-      <a key={page} href={hrefOf(page)} aria-current={page === current ? 'page' : undefined} onClick={onChosen}>
-        {t(page)} <ProblemCount n={n} />
-      </a>
-    );
-  };
+  const entry = (page: Place) => (
+    <a key={page} href={hrefOf(page)} aria-current={page === current ? 'page' : undefined} onClick={onChosen}>
+      <Icon of={icons[page]!} />{t(page)} <ProblemCount of={problems.value.filter((one) => one.place === page)} />
+    </a>
+  );
   return (
     <nav id="pages" aria-label={t('pages')}>
       {entry('overview')}
@@ -208,7 +216,7 @@ function App() {
   if (!hasEntered.current)
     return (
       <>
-        <header class="alone"><span class="logo">P2P Admin</span></header>
+        <header class="alone"><span class="logo"><Icon of={Waypoints} />P2P Admin</span></header>
         {session.value === null && <LogIn />}
       </>
     );
@@ -217,10 +225,13 @@ function App() {
       <header class={showsMenu ? 'open' : ''}>
         <a class="skip" href="#main" onClick={skip}>{t('skip')}</a>
         <MenuButton isOpen={showsMenu} toggle={() => setShowsMenu(!showsMenu)} />
-        <a class="logo" href={link([])}>P2P Admin</a>
-        <input ref={filter} type="search" aria-label={t('filter')} placeholder={t('filterHint')} value={parameter('q')} onInput={(event) => setParameters({ q: event.currentTarget.value })} />
+        <a class="logo" href={link([])}><Icon of={Waypoints} />P2P Admin</a>
+        <div class="filter">
+          <Icon of={Search} />
+          <input ref={filter} type="search" aria-label={t('filter')} placeholder={t('filterHint')} value={parameter('q')} onInput={(event) => setParameters({ q: event.currentTarget.value })} />
+        </div>
         {session.value && <Connection />}
-        {session.value && <a class="account" href={hrefOf('access')} onClick={closeMenu}>{session.value.subject} ({session.value.role})</a>}
+        {session.value && <a class="account" href={hrefOf('access')} onClick={closeMenu}><Icon of={CircleUser} /> {session.value.subject} ({session.value.role})</a>}
         {loginEnds && <small class="login-ends" title={dateAndTime(loginEnds)}>{t('until', { time: hourAndMinute(Date.parse(loginEnds)) })}</small>}
       </header>
       <div class={showsMenu ? 'body open' : 'body'}>

@@ -1,5 +1,8 @@
 // A state: always a shape and a word besides the colour.
+import { CircleCheck, CircleDashed, CircleMinus, CirclePause, CircleQuestionMark, CircleX, Clock, type IconNode, TriangleAlert } from 'lucide';
+
 import { texts } from '../texts.ts';
+import { Icon } from './icon.tsx';
 
 const t = texts({
   en: {
@@ -9,6 +12,7 @@ const t = texts({
     cancelled: 'cancelled', calling: 'calling', done: 'done', waiting: 'waiting', skipped: 'skipped', interrupted: 'interrupted',
     rolled_back: 'rolled back', removed: 'removed', fetching: 'fetching', active: 'active', inactive: 'inactive', activating: 'starting',
     deactivating: 'stopping', unknown: 'unknown', healthy: 'healthy', unhealthy: 'unhealthy', warning: 'warning', unchecked: 'not checked', warming_up: 'warming up', missed: 'missed', not_started: 'not started',
+    down: 'down',
   },
   ru: {
     alive: 'работает', ready: 'готов', running: 'работает', ok: 'успешно', suspected: 'не отвечает', dead: 'мёртв',
@@ -17,25 +21,30 @@ const t = texts({
     unreachable: 'недоступен', cancelled: 'отменён', calling: 'вызывается', done: 'выполнено', waiting: 'ждёт', skipped: 'пропущен', interrupted: 'прервано',
     rolled_back: 'возвращён', removed: 'удалён', fetching: 'загружает', active: 'работает', inactive: 'не запущен', activating: 'запускается',
     deactivating: 'останавливается', unknown: 'неизвестно', healthy: 'исправен', unhealthy: 'неисправен', warming_up: 'прогревается', warning: 'предупреждение', unchecked: 'не проверяется', missed: 'просрочен', not_started: 'не начат',
+    down: 'не работает',
   },
 });
 
 type Known = Parameters<typeof t>[0];
-const looks: Record<string, [tone: string, shape: string]> = {
-  alive: ['ok', '●'], ready: ['ok', '●'], running: ['ok', '●'], ok: ['ok', '●'],
-  suspected: ['warn', '◐'], degraded: ['warn', '▲'], draining: ['warn', '▮'], pending: ['warn', '◐'],
-  starting: ['mute', '◌'], stopping: ['mute', '◌'], stopped: ['mute', '■'], left: ['mute', '○'], calling: ['mute', '◌'], cancelled: ['mute', '○'],
-  done: ['ok', '●'], active: ['ok', '●'], waiting: ['mute', '◌'], fetching: ['mute', '◌'], activating: ['mute', '◌'], deactivating: ['mute', '◌'],
-  skipped: ['mute', '○'], removed: ['mute', '○'], inactive: ['mute', '■'], rolled_back: ['warn', '▲'], unknown: ['warn', '?'],
-  healthy: ['ok', '●'], unhealthy: ['bad', '✕'], warning: ['warn', '▲'], unchecked: ['mute', '○'], warming_up: ['mute', '○'],
-};
+export type Tone = 'ok' | 'warn' | 'bad' | 'mute';
+
+const families: [Tone, IconNode, Known[]][] = [
+  ['ok', CircleCheck, ['alive', 'ready', 'running', 'ok', 'done', 'active', 'healthy']],
+  ['warn', TriangleAlert, ['degraded', 'rolled_back', 'warning']],
+  ['warn', CircleQuestionMark, ['suspected', 'unknown']],
+  ['warn', CirclePause, ['draining']],
+  ['warn', Clock, ['pending']],
+  ['mute', CircleDashed, ['starting', 'stopping', 'calling', 'waiting', 'fetching', 'activating', 'deactivating', 'warming_up']],
+  ['mute', CircleMinus, ['stopped', 'left', 'cancelled', 'skipped', 'removed', 'inactive', 'unchecked']],
+  ['bad', CircleX, ['unhealthy', 'dead', 'down', 'failed', 'error', 'timeout', 'unreachable', 'interrupted', 'missed', 'not_started']],
+];
+const looks = new Map<string, { tone: Tone; icon: IconNode }>(families.flatMap(([tone, icon, states]) => states.map((state) => [state, { tone, icon }])));
+
+/** A state that this page does not know is shown as a failure, under its own name. */
+export const lookOf = (state: string) => looks.get(state) ?? { tone: 'bad' as const, icon: CircleX };
+export const stateWord = (state: string): string => (looks.has(state) ? t(state as Known) : state.replaceAll('_', ' '));
 
 export function Status({ of }: { of: string }) {
-  const [tone, shape] = looks[of] ?? ['bad', '✕'];
-  const word = of in looks || ['dead', 'failed', 'error', 'timeout', 'unreachable', 'interrupted', 'missed', 'not_started'].includes(of);
-  return (
-    <span class={`status ${tone}`}>
-      <i aria-hidden="true">{shape}</i> {word ? t(of as Known) : of.replaceAll('_', ' ')}
-    </span>
-  );
+  const { tone, icon } = lookOf(of);
+  return <span class={`status ${tone}`}><Icon of={icon} />{stateWord(of)}</span>;
 }

@@ -9,11 +9,14 @@ const windowWidth = signal(document.documentElement.offsetWidth);
 addEventListener('resize', () => {
   windowWidth.value = document.documentElement.offsetWidth;
 });
+// The font arrives after the first layout, and has other widths than the one that stood in for it.
+const loadedFonts = signal(0);
+document.fonts.addEventListener('loadingdone', () => loadedFonts.value++);
 
 /** `box` is for the element around the table. New rows never bring a wider layout back, so that a live table does not flicker. */
 export function useTableLayout(columns: number, mayScroll: boolean) {
   const box = useRef<HTMLDivElement>(null);
-  const shape = `${windowWidth.value} ${columns} ${mayScroll}`;
+  const shape = `${windowWidth.value} ${loadedFonts.value} ${columns} ${mayScroll}`;
   const [found, setFound] = useState<{ shape: string; layout: Layout }>();
   const first: Layout = windowWidth.value <= widestPhone ? 'stacked' : 'plain';
   const layout = found?.shape === shape ? found.layout : first;
