@@ -211,6 +211,9 @@ class Downgrade:
             "no longer warns that these services have started without their data":
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if row.get("package") and (row.get("data_lost_on") or row.get("data_left_on"))],
+            "keeps the cluster's title and colour, but shows them nowhere":
+                [row[member] for row in _document(self.state / "notify.json").get("titles", {}).values()
+                 for member in ("title", "color") if member in row],
         }
 
     def _uses_of_teams(self) -> dict[str, list[str]]:

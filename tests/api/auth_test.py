@@ -23,6 +23,7 @@ BODIES = {
     "/admin/nodes/{self}/audit/acknowledge": {"reason": "a test"},
     "/admin/broadcast": {"method": "probe/echo", "dry_run": True},
     "/admin/cache/invalidate": {"tag": "nothing"},
+    "/cluster/title": {"title": ""},
     "/rpc/system/execute_command": {"params": {"command": "true"}},
     "/mcp": {"jsonrpc": "2.0", "id": 1, "method": "ping"},
     "/peer/drain": {"draining": False, "wait_ms": 0, "actor": {"subject": "probe", "role": "operator"}},

@@ -13,7 +13,7 @@ VERBS = {"new", "setup", "upgrade", "ansible"}
 
 WITHOUT_LS = {
     "keys": "they are secrets, and there are always the same three",
-    "ca sso": "there is one",
+    "ca sso title": "there is one",
 }
 WITHOUT_SHOW = {
     "audit logs": "a record has no name; -o json shows all of it",
@@ -41,7 +41,7 @@ WITHOUT_NODE = {
     "deploy_ls deploy_watch deploy_rollback deploy_rm upgrade_watch var_cancel": "the rollout has chosen the machines",
     "jobs_show jobs_attach jobs_cancel jobs_retry jobs_log": "the job has chosen the machines",
     "store runbook_apply runbook_export runbook_ls runbook_pause runbook_resume runbook_rm notify_ls notify_set notify_rm "
-    "notify_test user sso allow_ls allow_rm keys ca token cache hub coordinators": "its objects belong to the cluster",
+    "notify_test user sso title allow_ls allow_rm keys ca token cache hub coordinators": "its objects belong to the cluster",
     "coordinator worker test new lint stubs setup ansible backup restore doctor context config_init config_check config_path "
     "completions capabilities cheat version help": LOCAL,
 }

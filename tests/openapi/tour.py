@@ -238,6 +238,9 @@ class Tour:
         self.use("rollBackDeployment", "shop")
         until(lambda: self.use("getDeployment", "shop")["rollout"]["status"] != "running", "the rollback ends", 60)
         self.use("unmuteMachines", all=True)
+        self.use("setTitle", title="production", color="red")
+        for operation in ("getTitle", "clearTitle"):
+            self.use(operation)
         for operation, name in (("removeHub", "web"), ("drainNode", "web"), ("resumeNode", "web"), ("removeDeployment", "shop"),
                                 ("removeStoreKeys", "shop"), ("removeReceiver", "ops"), ("removeRunbook", "vacuum"),
                                 ("deleteUser", "eve"), ("forgetNode", "off"), ("removeNode", "web")):

@@ -92,6 +92,12 @@ class Downgrades(unittest.TestCase):
         files = {"deployments.json": json.dumps(table), "packages/91c0.index": "", "packages/d0.tar": ""}
         self.assertRegex(self.machine("1.4.0", files).losses()[0], "deploy them again: shop$")
 
+    def test_the_title_is_named_only_if_it_is_set(self):
+        for titles, losses in ({}, 0), ({"cluster": {"title": "production", "color": "#b91c1c"}}, 1):
+            found = self.machine("1.4.0", {"notify.json": json.dumps({"titles": titles})}).losses()
+            self.assertEqual(len(found), losses)
+        self.assertRegex(found[0], "title and colour.*: #b91c1c, production$")
+
     def test_a_version_on_trial_is_named(self):
         files = {"deployments.json": '{"deployments": [{"service": "shop", "rollout": {"on_trial": true}}]}'}
         self.assertRegex(self.machine("1.4.0", files).losses()[0], "on trial.*shop")

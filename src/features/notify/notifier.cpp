@@ -183,8 +183,12 @@ Value Notifier::own_message(const std::string& event, const std::string& text) c
   return outbox.message(outbox.oldest());
 }
 
+NotifyOutbox Notifier::outbox_of(const NotifyReceiver& to) {
+  return {ledger_, to.name, to.format, dashboard_origin(), table_.snapshot().title().prefix()};
+}
+
 void Notifier::send_next(const std::shared_ptr<Lane>& lane) {
-  const NotifyOutbox outbox{ledger_, lane->to.name, lane->to.format, dashboard_origin()};
+  const NotifyOutbox outbox = outbox_of(lane->to);
   if (lane->is_sending || !lane->order.is_due(outbox)) return;
   const bool is_heartbeat = lane->to.heartbeat > 0s;
   if (is_heartbeat && !(node_.leadership.is_leader() && node_.audit.writable())) return;
@@ -213,7 +217,7 @@ void Notifier::conclude(const std::shared_ptr<Lane>& lane, const DeliveryOutcome
   if (current == nullptr || (!outcome.result && *current != to)) return;
   if (!outcome.result && ledger_.at(to.name + "/error").is_removed)
     node_.log.warn("Notify", "{}: {}; it will be retried", to.name, outcome.result.error().message());
-  const NotifyOutbox outbox{ledger_, to.name, to.format, dashboard_origin()};
+  const NotifyOutbox outbox = outbox_of(to);
   if (to.heartbeat > 0s)
     lane->order.finish_heartbeat(outbox, outcome, to.heartbeat);
   else
@@ -224,8 +228,10 @@ void Notifier::conclude(const std::shared_ptr<Lane>& lane, const DeliveryOutcome
 }
 
 void Notifier::deliver(const NotifyReceiver& to, Value message, const DeliveryDone& done) {
-  message.set("text", fmt::format("[{}] {}", to.name, message["text"].as_string()));
+  const ClusterTitle cluster = table_.snapshot().title();
+  message.set("text", fmt::format("{}[{}] {}", cluster.prefix(), to.name, message["text"].as_string()));
   message.set("receiver", to.name);
+  if (!cluster.title.empty()) message.set("cluster_title", cluster.title);
   if (const Result<Webhook> hook = Webhook::parse(to.url, to.format)) {
     const Result<ProxyRules> proxies = hook->is_https ? configured_proxy_rules(node_.config) : ProxyRules();
     return proxies ? hook->send(http_, *proxies, message, done) : done({fail(proxies.error())});

@@ -12,6 +12,7 @@
 #include "notify/notify_context.hpp"
 #include "notify/notify_documents.hpp"
 #include "notify/problem_watch.hpp"
+#include "notify/title_routes.hpp"
 #include "notify/webhook.hpp"
 #include "service_layer/change_route.hpp"
 
@@ -49,6 +50,7 @@ class Notifier final : public Feature, public NotificationSink {
   void look_for_problems();
   [[nodiscard]] ProblemSurvey survey(ProblemList list);
   [[nodiscard]] std::string dashboard_origin() const;
+  [[nodiscard]] NotifyOutbox outbox_of(const NotifyReceiver& to);
   void send_next(const std::shared_ptr<Lane>& lane);
   void conclude(const std::shared_ptr<Lane>& lane, const DeliveryOutcome& outcome);
   void deliver(const NotifyReceiver& to, Value message, const DeliveryDone& done);
@@ -78,6 +80,7 @@ class Notifier final : public Feature, public NotificationSink {
   NotifyContext& node_;
   OutsideHttp http_;
   CoordinatorTable<NotifyTable> table_;
+  TitleRoutes title_routes_{node_, table_, table_spec};
   mutable NotifyLedger ledger_{node_.clock};
   LedgerSharing sharing_{node_, ledger_};
   std::uint64_t reported_change_ = 0;  // of the ledger, by the last new failure

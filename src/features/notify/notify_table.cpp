@@ -13,6 +13,8 @@ namespace p2p {
 
 using namespace std::chrono_literals;
 
+constexpr const char* title_row = "cluster";
+
 constexpr std::array receiver_fields{
     field<&NotifyReceiver::name>("name").required().matching(
         &is_runbook_name, "up to 56 lower-case letters, digits, - and _, starting with a letter"),
@@ -51,7 +53,8 @@ constinit const DocumentType NotifyMute::document = document_type<NotifyMute>(mu
 constexpr std::array notify_table_fields{field<&NotifyTable::version>("version").required(),
                                          field<&NotifyTable::receivers>("receivers").required(),
                                          field<&NotifyTable::mutes>("mutes").required(),
-                                         field<&NotifyTable::authors>("receiver_authors").omit_empty()};
+                                         field<&NotifyTable::authors>("receiver_authors").omit_empty(),
+                                         field<&NotifyTable::titles>("titles").omit_empty()};
 constinit const DocumentType NotifyTable::document = document_type<NotifyTable>(notify_table_fields);
 
 std::string NotifyReceiver::digest() const { return definition_digest(to_response(*this)); }
@@ -114,10 +117,24 @@ Result<void> NotifyTable::set(NotifyReceiver to) {
   return {};
 }
 
+ClusterTitle NotifyTable::title() const {
+  const auto found = titles.find(title_row);
+  return found == titles.end() ? ClusterTitle() : found->second;
+}
+
+void NotifyTable::set_title(const ClusterTitle& next) {
+  if (next.empty())
+    titles.erase(title_row);
+  else
+    titles[title_row] = next;
+  written.push_back(std::string("title ") + title_row);
+}
+
 std::vector<TableRows> NotifyTable::rows() {
   return {{"receivers", "receiver", &name_member},
           {"extended_receivers", "options of receiver", &name_member},
-          {"mutes", "mute", [](const Value& row) { return row["selection"].as_string(); }}};
+          {"mutes", "mute", [](const Value& row) { return row["selection"].as_string(); }},
+          {.member = "titles", .noun = "title"}};
 }
 
 }  // namespace p2p

@@ -1,4 +1,4 @@
-// NotifyTable: the receivers of notifications, and the machines that are muted.
+// NotifyTable: the receivers of notifications, the machines that are muted, and the cluster's title.
 //
 // Pure. Threads: any.
 #pragma once
@@ -9,6 +9,7 @@
 #include "base/time/clock.hpp"
 #include "fleet/table_rows.hpp"
 #include "model/selection.hpp"
+#include "notify/cluster_title.hpp"
 #include "notify/message_format.hpp"
 
 namespace p2p {
@@ -62,6 +63,7 @@ struct NotifyTable {
   RowList<NotifyMute> mutes{};
   /// Who has set each receiver, unless an earlier release did. Release 1.3.0 would reject a receiver with such a member.
   std::map<std::string, std::string> authors{};
+  RowMap<ClusterTitle> titles{};  ///< at most one; as a row it is merged like the others after a restore
   UnknownMembers unknown{};
   std::vector<std::string> written{};  ///< see TableReplica
 
@@ -70,6 +72,8 @@ struct NotifyTable {
   [[nodiscard]] Result<void> check_unchanged(const std::string& name, std::string_view if_match) const;
   /// Adds or replaces a receiver. conflict; not_found if there is no URL to keep.
   [[nodiscard]] Result<void> set(NotifyReceiver to);
+  [[nodiscard]] ClusterTitle title() const;
+  void set_title(const ClusterTitle& next);
   [[nodiscard]] static std::vector<TableRows> rows();
   // In stored_receivers.cpp.
   [[nodiscard]] std::string serialise() const;

@@ -71,8 +71,8 @@ void NotifyOutbox::drop(const std::string& key) const {
 }
 
 std::string NotifyOutbox::compose() const {
-  const std::size_t limit =
-      std::min(max_text, message_text_limit(format) - receiver.size() - message_frame_bytes);
+  const std::size_t limit = std::min(max_text, message_text_limit(format) - receiver.size() -
+                                                   inert_chat_text(prefix).size() - message_frame_bytes);
   const NotifyLedger::Entry dropped = ledger.at(receiver + "/dropped");
   std::string text, contents = receiver + std::to_string(dropped.stamp);
   if (dropped.count > 0)

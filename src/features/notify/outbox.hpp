@@ -20,6 +20,7 @@ struct NotifyOutbox {
   std::string receiver;
   MessageFormat format = MessageFormat::json;  ///< may lower `max_text`
   std::string origin{};                        ///< of the dashboard, for links
+  std::string prefix{};  ///< the sender puts it before the text, which must leave room for it
 
   /// Does nothing for a known id. Events with the same `time` go into one message.
   void add(const std::string& id, std::string_view event, const std::string& text, Value details,

@@ -53,6 +53,7 @@ constexpr Alias alias_table[] = {
     {"token", "rm", "token revoke"},
     {"config", "ls", "config show"},
     {"config", "rm", "config unset", "KEY"},
+    {"title", "rm", "title clear"},
 };
 
 bool is_label_change(const std::string& word) { return word.contains('=') || word.ends_with('-'); }

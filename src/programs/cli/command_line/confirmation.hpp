@@ -1,5 +1,5 @@
 // Confirmation prompts: a command that changes something on a protected context, or that is risky anywhere,
-// asks the user first. Without a terminal it fails instead of asking.
+// asks the user first. Without a terminal it fails instead of asking. Each question begins with the cluster's title.
 #pragma once
 
 #include "cli/connection/node_session.hpp"
@@ -16,6 +16,7 @@ namespace p2p {
                                          const std::string& what, const std::vector<std::string>& nodes);
 
 /// Asks on any context, giving the reason. `why`: "shop.order may not be idempotent".
-[[nodiscard]] Result<void> confirm_risk(const Invocation& args, CliContext& cli, const std::string& why);
+[[nodiscard]] Result<void> confirm_risk(const Invocation& args, CliContext& cli, P2PClient& client,
+                                        const std::string& why);
 
 }  // namespace p2p

@@ -17,7 +17,7 @@ Command cp_command(), shell_command(), forward_command(), reboot_command(), patc
 Command facts_command(), history_command(), label_command(), allow_command(), can_command(), ui_command();
 Command endpoints_command(), store_command(), runbook_command(), notify_command();
 Command new_command(), lint_command(), stubs_command(), ansible_command(), coordinators_command(),
-    hub_command();
+    hub_command(), title_command();
 Command login_command(), logout_command(), whoami_command(), user_command(), sso_command(), keys_command(),
     ca_command(), context_command(), token_command(), config_command(), export_command(), apply_command(),
     backup_command(), restore_command(), doctor_command(), completions_command(), capabilities_command(),
@@ -50,12 +50,13 @@ std::vector<Command> make_command_table() {
        reboot_command(),  upgrade_command(), runbook_command(),   notify_command(),  unit_command(),
        drain_command(),   resume_command(),  label_command(),     forget_command()});
   add(Group::set_up,
-      {setup_command(),  coordinators_command(), hub_command(),          login_command(),   logout_command(),
-       whoami_command(), user_command(),         sso_command(),          allow_command(),   can_command(),
-       keys_command(),   ca_command(),           context_command(),      ansible_command(), token_command(),
-       config_command(), export_command(),       apply_command(),        backup_command(),  restore_command(),
-       doctor_command(), completions_command(),  capabilities_command(), cheat_command(),   version_command(),
-       help_command()});
+      {setup_command(),   coordinators_command(), hub_command(),         login_command(),
+       logout_command(),  whoami_command(),       user_command(),        sso_command(),
+       allow_command(),   can_command(),          keys_command(),        ca_command(),
+       context_command(), ansible_command(),      token_command(),       config_command(),
+       title_command(),   export_command(),       apply_command(),       backup_command(),
+       restore_command(), doctor_command(),       completions_command(), capabilities_command(),
+       cheat_command(),   version_command(),      help_command()});
   return table;
 }
 

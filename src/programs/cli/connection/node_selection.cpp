@@ -174,7 +174,7 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
   for (const NodeSelector::Unmatched& entry : unmatched)
     cli.terminal.err("warning: " + escape_control(unmatched_warning(entry, *rows)) + '\n');
   if (std::ranges::none_of(unmatched, is_exclusion) || !may_ask(args, cli)) return {};
-  return confirm_risk(args, cli, "This command may act on nodes that you meant to exclude");
+  return confirm_risk(args, cli, session.client(), "This command may act on nodes that you meant to exclude");
 }
 
 Result<void> check_selector_support(const Invocation& args, P2PClient& client) {

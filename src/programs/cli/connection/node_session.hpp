@@ -55,7 +55,7 @@ class NodeSession {
   NodeSession(const NodeSession&) = delete;
   NodeSession& operator=(const NodeSession&) = delete;
 
-  [[nodiscard]] P2PClient& client() noexcept { return *client_; }
+  [[nodiscard]] P2PClient& client() const noexcept { return *client_; }
   [[nodiscard]] const std::string& address() const noexcept { return client_->address(); }
   [[nodiscard]] const std::string& context() const noexcept { return context_; }
   [[nodiscard]] bool is_protected() const noexcept { return protected_; }

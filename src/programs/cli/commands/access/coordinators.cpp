@@ -121,7 +121,9 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
         route, [&](const std::string& target) { return session.client().post(target, Value::object()); });
   }
   const char* const effect = rows.size() == 3 ? ", and the other two will be a writer and its standby" : "";
-  if (auto agreed = confirm_risk(args, cli, name + " will be removed from the cluster" + effect); !agreed)
+  if (auto agreed =
+          confirm_risk(args, cli, session.client(), name + " will be removed from the cluster" + effect);
+      !agreed)
     return fail(agreed.error());
   session.client().set_timeout(session.timeout());
   if (auto handed = is_writer ? hand_over_from(name, cli, session) : Result<void>(); !handed)
@@ -193,7 +195,7 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
   const Value request{{"pause_schedules", pauses}};
   if (args.has("dry-run"))
     return report_dry_run(cli, session.client().post(dry_run_target("/admin/coordinators/recover"), request));
-  if (auto agreed = confirm_risk(args, cli, effect); !agreed) return fail(agreed.error());
+  if (auto agreed = confirm_risk(args, cli, session.client(), effect); !agreed) return fail(agreed.error());
   session.client().set_timeout(session.timeout());
   const Result<Value> recovered = session.client().post("/admin/coordinators/recover", request);
   if (!recovered) return fail(recovered.error());

@@ -91,8 +91,8 @@ Result<int> begin_ca_rotation(const Invocation& args, CliContext& cli, NodeSessi
   if (const Result<Value> supported = fetch_ca_status(session); !supported) return fail(supported.error());
   if (args.has("dry-run"))
     return report_dry_run(cli, session.client().post(dry_run_target("/admin/ca/rotate"), Value::object()));
-  if (auto agreed =
-          confirm_risk(args, cli, "all API keys will have to be replaced, and the rotation cannot be undone");
+  if (auto agreed = confirm_risk(args, cli, session.client(),
+                                 "all API keys will have to be replaced, and the rotation cannot be undone");
       !agreed)
     return fail(agreed.error());
   Result<Value> begun = session.client().post("/admin/ca/rotate", Value::object());
@@ -131,7 +131,7 @@ Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSess
                           session.client().post(dry_run_target("/admin/ca/finish"), Value{{"cut_off", ids}}));
   const Result<void> agreed = rows.empty()
                                   ? confirm(args, cli, session, "keys rotate ca --finish")
-                                  : confirm_risk(args, cli,
+                                  : confirm_risk(args, cli, session.client(),
                                                  "the machines, logins and API keys in this list will be cut "
                                                  "off, and all jobs and shells of the listed users will end");
   if (!agreed) return fail(agreed.error());

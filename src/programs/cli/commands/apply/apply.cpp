@@ -170,7 +170,7 @@ Result<int> apply_description(ClusterDescription& file, ApplyConnection& connect
     cli.terminal.note(apply_plan_text(*plan));
   else
     cli.terminal.out(apply_plan_text(*plan));
-  if (auto agreed = confirm_risk(args, cli,
+  if (auto agreed = confirm_risk(args, cli, connection.session.client(),
                                  "apply would change the cluster in " + quantity(plan->steps.size(), "step"));
       !agreed)
     return fail(agreed.error());
@@ -269,7 +269,8 @@ Command export_command() {
       .option_sets = message_options | connection_options,
       .examples = {"p2p_admin export > cluster.toml", "p2p_admin export --schema > cluster.schema.json"},
       .description =
-          "Prints labels, settings, variables, deployments, runbooks, receivers, users and rules, without "
+          "Prints the title, labels, settings, variables, deployments, runbooks, receivers, users and rules, "
+          "without "
           "any secret. "
           "The exit status is 7 if something is missing, such as the settings of a machine that is off."};
 }

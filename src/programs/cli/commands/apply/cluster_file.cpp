@@ -129,9 +129,9 @@ Result<void> check_heading(const TomlNode& root, const FileSections& sections) {
 
 FileSections make_file_sections() {
   FileSections sections;
-  for (const auto make :
-       {&make_labels_section, &make_settings_section, &make_vars_section, &make_deployments_section,
-        &make_runbooks_section, &make_receivers_section, &make_users_section})
+  for (const auto make : {&make_title_section, &make_color_section, &make_labels_section,
+                          &make_settings_section, &make_vars_section, &make_deployments_section,
+                          &make_runbooks_section, &make_receivers_section, &make_users_section})
     sections.push_back(make());
   return sections;
 }

@@ -80,6 +80,8 @@ using FileSections = std::vector<std::unique_ptr<FileSection>>;
 /// In the order of an exported file.
 [[nodiscard]] FileSections make_file_sections();
 
+[[nodiscard]] std::unique_ptr<FileSection> make_title_section();
+[[nodiscard]] std::unique_ptr<FileSection> make_color_section();
 [[nodiscard]] std::unique_ptr<FileSection> make_labels_section();
 [[nodiscard]] std::unique_ptr<FileSection> make_settings_section();
 [[nodiscard]] std::unique_ptr<FileSection> make_vars_section();

@@ -24,6 +24,7 @@ class FileSection;
 /// In the order of execution. Whoever loses access goes first, and nothing else is removed until all that replaces it works.
 enum class ApplyPhase : std::uint8_t {
   take_access,
+  title,
   labels,
   settings,
   variables,

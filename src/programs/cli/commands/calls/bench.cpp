@@ -156,7 +156,7 @@ Result<int> bench(const Invocation& args, CliContext& cli) {
   Result<LoadPlan> plan = load_plan(args, client, *known, *options, (*session)->timeout());
   if (!plan) return fail(plan.error());
   if ((*known)["idempotent"] != Value(true))
-    if (auto agreed = confirm_risk(args, cli, risk_text(method, *known, *options)); !agreed)
+    if (auto agreed = confirm_risk(args, cli, client, risk_text(method, *known, *options)); !agreed)
       return fail(agreed.error());
   if (auto agreed = confirm(args, cli, **session, "bench of " + method); !agreed) return fail(agreed.error());
   LoadRun load(client, *std::move(plan));

@@ -271,7 +271,7 @@ Result<int> forget_node(const Invocation& args, CliContext& cli) {
   const bool removes = args.has("remove");
   if (auto agreed =
           removes && strands_machines(*plan)
-              ? confirm_risk(args, cli,
+              ? confirm_risk(args, cli, client,
                              "removing the hub " + name + " will cut off the machines that depend on it")
               : confirm(args, cli, **session, "forget " + name);
       !agreed)

@@ -86,7 +86,7 @@ Result<void> confirm_plan(const Invocation& args, CliContext& cli, const NodeSes
   what += risk;
   const bool can_ask = cli.terminal.info().in_is_terminal && cli.terminal.info().err_is_terminal;
   if (risk.empty() || !can_ask || session.is_protected()) return confirm(args, cli, session, what);
-  return confirm_risk(args, cli, what);
+  return confirm_risk(args, cli, session.client(), what);
 }
 
 /// The nodes of the current deployment that have the service, except those of `staying`.
@@ -271,8 +271,9 @@ Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient
   if (begun || begun.error().detail()["reason"] != Value("by_hand") || !cli.terminal.info().in_is_terminal ||
       args.has("dry-run"))
     return begun;
-  if (auto agreed = confirm_risk(
-          args, cli, begun.error().message() + "; it will be replaced, and a copy is kept for rollback");
+  if (auto agreed =
+          confirm_risk(args, cli, client,
+                       begun.error().message() + "; it will be replaced, and a copy is kept for rollback");
       !agreed)
     return fail(agreed.error());
   body.set("replace", true);

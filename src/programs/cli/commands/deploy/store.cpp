@@ -80,7 +80,8 @@ Result<int> remove_from_store(const Invocation& args, CliContext& cli, NodeSessi
     return report_dry_run(cli, session.client().remove(dry_run_target(store_target(args, "", "key").text())));
   const std::string store = "the store of " + cell_text(Value(args.text("SERVICE")));
   if (!args.has("KEY"))
-    if (auto agreed = confirm_risk(args, cli, "all keys will be removed from " + store); !agreed)
+    if (auto agreed = confirm_risk(args, cli, session.client(), "all keys will be removed from " + store);
+        !agreed)
       return fail(agreed.error());
   session.client().set_timeout(session.timeout());
   const Result<Value> removed = session.client().remove(store_target(args, "", "key").text());

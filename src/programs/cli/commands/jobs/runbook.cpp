@@ -247,7 +247,9 @@ Result<int> apply_runbooks(const Invocation& args, CliContext& cli, NodeSession&
     const Result<Value> plan = post_runbooks(session, Value(request).set("dry_run", true));
     if (!plan) return fail(plan.error());
     if (const Value& removed = (*plan)["removed"]; removed.size() > 0)
-      if (auto agreed = confirm_risk(args, cli, "--prune will remove " + cell_text(removed)); !agreed)
+      if (auto agreed =
+              confirm_risk(args, cli, session.client(), "--prune will remove " + cell_text(removed));
+          !agreed)
         return fail(agreed.error());
   }
   return save_runbooks(args, cli, session, request);

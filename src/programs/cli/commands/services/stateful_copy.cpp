@@ -28,7 +28,7 @@ Result<int> change_copy(const Invocation& args, CliContext& cli, NodeSession& se
     cli.terminal.err("warning: " + warning + '\n');
   const std::string what = fmt::format("service {} {} --node {}", verb, name, args.text("node"));
   const bool can_ask = cli.terminal.info().in_is_terminal && cli.terminal.info().err_is_terminal;
-  if (auto agreed = can_ask && !session.is_protected() ? confirm_risk(args, cli, what)
+  if (auto agreed = can_ask && !session.is_protected() ? confirm_risk(args, cli, session.client(), what)
                                                        : confirm(args, cli, session, what);
       !agreed)
     return fail(agreed.error());
