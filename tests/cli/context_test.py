@@ -32,6 +32,17 @@ class Contexts(CliCase):
                    "p2p_admin context add lab --coord HOST:PORT")
         self.assertEqual(self.cli("context", "add", "a b", "--coord", self.here).code, 2)
 
+    def test_an_existing_context_is_protected_and_never_unprotected_silently(self):
+        self.assertIn("nothing was protected", self.cli("login", self.here, "--protected").err)
+        self.works("context", "add", "lab", "--coord", self.here)
+        for words in ("context", "use", "lab"), ("login",):
+            self.assertIn("'lab' is protected", self.works(*words, "--protected").err)
+            self.works("context", "use", "lab")
+            self.assertIn("needs confirmation", self.cli("title", "clear").err)
+            self.assertEqual(self.cli("context", "use", "lab", "--protected", "--unprotected").code, 2)
+            self.assertIn("'lab' is no longer protected", self.works("context", "use", "lab", "--unprotected", "-q").err)
+            self.works("title", "clear")
+
     def test_use_rm_and_unknown_names(self):
         self.works("context", "add", "lab", "--coord", self.here)
         self.works("context", "add", "prod", "--coord", f"localhost:{self.node.port}")

@@ -59,6 +59,15 @@ class LoggingIn(unittest.TestCase):
         keys = set(re.findall(r"(?m)^(\w+) =", (key.parents[1] / "contexts.toml").read_text()))
         self.assertEqual(keys, {"current", "coord", "ca"}, "older versions can read it")
 
+    def test_an_existing_login_can_be_protected_and_stays_so_at_the_next_login(self):
+        self.log_in(self.desk, "pia", "admin")
+        self.desk.run("login", self.coordinator, "--protected")
+        self.assertIn("needs confirmation", self.desk.run("title", "set", "unasked", code=2))
+        self.log_in(self.desk, "pia2", "admin")
+        self.assertIn("needs confirmation", self.desk.run("title", "set", "unasked", code=2))
+        self.assertNotIn("unasked", self.web1.run("title", "show"))
+        self.assertIn("--protected", self.desk.ran("logout").stderr)
+
     def test_a_worker_refers_an_administrator_to_the_coordinator(self):
         ran = self.laptop.ran("user", "ls", "-o", "name", "--coord", self.worker)
         self.assertEqual(ran.returncode, 0, ran.stderr)

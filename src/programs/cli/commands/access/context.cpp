@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/access/login.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/errors.hpp"
@@ -145,6 +146,8 @@ Result<int> list_contexts(const Invocation& args, CliContext& cli) {
 }
 
 Result<int> use_context(const Invocation& args, CliContext& cli) {
+  if (args.has("protected") && args.has("unprotected"))
+    return fail(Errc::invalid_params, "--protected and --unprotected cannot be combined: use one of them");
   Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
   if (!contexts) return fail(contexts.error());
   const Result<const SavedContext*> context = contexts->find(args.text("NAME"));
@@ -153,10 +156,17 @@ Result<int> use_context(const Invocation& args, CliContext& cli) {
   if (!node) return fail(node.error());
   cli.terminal.note(fmt::format("{} on {} responds\n", *node, (*context)->coord));
   contexts->current = (*context)->name;
-  if (args.has("as"))
-    std::ranges::find(contexts->all, contexts->current, &SavedContext::name)->account = args.text("as");
+  SavedContext& used = *std::ranges::find(contexts->all, contexts->current, &SavedContext::name);
+  if (args.has("as")) used.account = args.text("as");
+  const bool loses_protection = used.is_protected && args.has("unprotected");
+  if (args.has("protected") || loses_protection) used.is_protected = !loses_protection;
   if (auto written = write_contexts(cli.environment.config_dir, *contexts); !written)
     return fail(written.error());
+  if (args.has("protected")) cli.terminal.note(protection_notice(used.name));
+  if (loses_protection)  // also with --quiet
+    cli.terminal.err(fmt::format(
+        "warning: context '{}' is no longer protected, so most changes are made without a question\n",
+        used.name));
   return 0;
 }
 
@@ -235,8 +245,7 @@ Command context_command() {
                    .purpose = "the cluster's CA certificate, needed if the cluster uses TLS (network mode)",
                    .value_kind = ValueKind::file},
                   account_option,
-                  {.names = "--protected",
-                   .purpose = "ask for confirmation before every change that is made through this context"},
+                  protected_option,
                   context_timeout},
       .examples = {"p2p_admin context add prod --coord 10.0.0.5:8001 --token-stdin --protected < token"}};
   const Command ls{.name = "ls",
@@ -252,8 +261,12 @@ Command context_command() {
                     .purpose = "test a saved cluster address and make it the default for later commands",
                     .run = &use_context,
                     .arguments = {context_argument},
-                    .options = {account_option, context_timeout},
-                    .examples = {"p2p_admin context use prod", "p2p_admin context use prod --as root"}};
+                    .options = {account_option,
+                                protected_option,
+                                {.names = "--unprotected", .purpose = "stop asking for those confirmations"},
+                                context_timeout},
+                    .examples = {"p2p_admin context use prod", "p2p_admin context use prod --as root",
+                                 "p2p_admin context use prod --protected"}};
   const Command rm{.name = "rm",
                    .purpose = "remove a context (a saved cluster address and its token)",
                    .run = &remove_context,

@@ -190,13 +190,35 @@ Result<int> run_whoami(const Invocation& args, CliContext& cli, const std::strin
   return whoami.command->run(whoami, cli);
 }
 
-/// After the node at `address` has accepted a login: its context gets this address. The coordinator may have moved.
-Result<void> follow_node(const Invocation& args, CliContext& cli, const std::string& address) {
+/// What `run_whoami` connects to. An empty `address` was not given.
+Result<NodeTarget> whoami_target(const Invocation& args, const ClientEnvironment& environment,
+                                 const std::string& address) {
   Invocation named;
   named.command = find_command("whoami");
-  named.set_values("coord", {address});
-  named.set_values("context", args.all("context"));
-  const Result<NodeTarget> target = resolve_node(named, cli.environment);
+  if (!address.empty()) named.set_values("coord", {address});
+  if (args.has("context")) named.set_values("context", args.all("context"));
+  return resolve_node(named, environment);
+}
+
+Result<void> protect_context(CliContext& cli, const std::string& name) {
+  Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
+  if (!contexts) return fail(contexts.error());
+  const auto context = std::ranges::find(contexts->all, name, &SavedContext::name);
+  if (context == contexts->all.end())
+    return fail(Errc::invalid_params,
+                "--protected: this connection uses no saved login, so nothing was protected",
+                Value{{"hint",
+                       "list the contexts with 'p2p_admin context ls', and protect one with 'p2p_admin "
+                       "context use NAME --protected'"}});
+  context->is_protected = true;
+  if (auto written = write_contexts(cli.environment.config_dir, *contexts); !written) return written;
+  cli.terminal.note(protection_notice(name));
+  return {};
+}
+
+/// After the node at `address` has accepted a login: its context gets this address. The coordinator may have moved.
+Result<void> follow_node(const Invocation& args, CliContext& cli, const std::string& address) {
+  const Result<NodeTarget> target = whoami_target(args, cli.environment, address);
   if (!target || target->login == nullptr || !target->token.empty()) return {};
   Result<Contexts> contexts = read_contexts(cli.environment.config_dir);
   if (!contexts) return fail(contexts.error());
@@ -210,12 +232,17 @@ Result<void> follow_node(const Invocation& args, CliContext& cli, const std::str
 
 /// `login` without a claim token shows who one is. A context follows its login to another address.
 Result<int> check_login(const Invocation& args, CliContext& cli) {
-  if (!args.has("HOST:PORT")) return run_whoami(args, cli, {}, args.text("context"));
-  const Result<std::string> address = full_address(args.text("HOST:PORT"));
+  const Result<std::string> address =
+      args.has("HOST:PORT") ? full_address(args.text("HOST:PORT")) : Result<std::string>();
   if (!address) return fail(address.error());
-  const Result<int> shown = run_whoami(args, cli, *address, args.text("context"));
+  Result<int> shown = run_whoami(args, cli, *address, args.text("context"));
   if (!shown) return shown;
-  if (auto followed = follow_node(args, cli, *address); !followed) return fail(followed.error());
+  if (!address->empty())
+    if (auto followed = follow_node(args, cli, *address); !followed) return fail(followed.error());
+  if (!args.has("protected")) return shown;
+  const Result<NodeTarget> target = whoami_target(args, cli.environment, *address);
+  if (auto marked = target ? protect_context(cli, target->context) : fail(target.error()); !marked)
+    return fail(marked.error());
   return shown;
 }
 
@@ -259,11 +286,12 @@ Result<int> log_in(const Invocation& args, CliContext& cli) {
 /// How the user of this context logs in after a logout.
 std::string next_login_text(const ClientEnvironment& environment, const SavedContext& context) {
   if (!read_saved_sso(environment.config_dir, context.name))
-    return "to log in again you need a new claim token";
+    return std::string("to log in again you need a new claim token") +
+           (context.is_protected ? ", and --protected to be asked before changes again" : "");
   const std::vector<std::string> hashes =
       ca_key_hashes(read_text(login_certificate(environment.config_dir, context.name), max_pem_bytes));
-  return fmt::format("to log in again: p2p_admin login {} --sso {}", context.coord,
-                     hashes.empty() ? "CA_HASH" : hashes.front());
+  return fmt::format("to log in again: p2p_admin login {} --sso {}{}", context.coord,
+                     hashes.empty() ? "CA_HASH" : hashes.front(), context.is_protected ? " --protected" : "");
 }
 
 Result<int> log_out(const Invocation& args, CliContext& cli) {
@@ -315,6 +343,10 @@ Result<int> show_user(const Invocation& args, CliContext& cli) {
 
 }  // namespace
 
+std::string protection_notice(const std::string& context) {
+  return fmt::format("context '{}' is protected, so commands ask before they make changes\n", context);
+}
+
 Result<std::string> prepare_login(const Invocation& args, CliContext& cli, const Contexts& contexts) {
   Result<std::string> address = login_address(args, cli.environment, contexts);
   if (!address) return address;
@@ -348,6 +380,8 @@ Result<void> replace_login(CliContext& cli, const std::string& name, const std::
 
 Result<int> report_login(const Invocation& args, CliContext& cli, const std::string& name,
                          const std::string& user, const std::string& role) {
+  if (auto marked = args.has("protected") ? protect_context(cli, name) : Result<void>(); !marked)
+    return fail(marked.error());
   cli.terminal.note(
       fmt::format("logged in as {}, role {}; context '{}' is saved and used by default\n", user, role, name));
   if (!cli.environment.coord.empty())
@@ -385,10 +419,12 @@ Command login_command() {
                 .purpose = "save the login under this name, which later commands accept in --context",
                 .default_value = "default",
                 .value_kind = ValueKind::context},
+               protected_option,
                {"--timeout", "DUR", "time limit for each request to the cluster", "30s"}},
           .option_sets = message_options | output_options,
           .examples = {"p2p_admin login 10.0.0.5:8001 --claim-file claim.txt --context prod",
-                       "p2p_admin login ctl.example.com:8001 --sso CA_HASH", "p2p_admin login"},
+                       "p2p_admin login ctl.example.com:8001 --sso CA_HASH", "p2p_admin login",
+                       "p2p_admin login --protected"},
           .description =
               "Creates a login key on this machine and uses the claim token to register it with the cluster. "
               "Later commands use this cluster by default. An administrator creates claim tokens with `user "
@@ -396,7 +432,7 @@ Command login_command() {
               "With --sso, you log in at your organisation's identity provider instead, for 12 hours. If the "
               "browser runs on another machine, paste the address at which it ends.\n"
               "Without either, `login` shows who you are. If you give another address of your cluster, "
-              "later commands use that address."};
+              "later commands use that address. --protected also works then, for the login that you have."};
 }
 
 Command logout_command() {

@@ -9,6 +9,12 @@
 
 namespace p2p {
 
+/// Of `login` and `context`.
+inline constexpr Option protected_option{
+    .names = "--protected",
+    .purpose = "ask for confirmation before changes that are made through this context"};
+[[nodiscard]] std::string protection_notice(const std::string& context);
+
 /// The address to log in at, after checking it against --context, and that a login can be saved.
 [[nodiscard]] Result<std::string> prepare_login(const Invocation& args, CliContext& cli,
                                                 const Contexts& contexts);
@@ -18,7 +24,7 @@ namespace p2p {
 [[nodiscard]] Result<void> replace_login(CliContext& cli, const std::string& name, const std::string& address,
                                          const std::function<Result<std::string>()>& write);
 
-/// Says that the login is saved, and runs `whoami` with it.
+/// Protects the context if --protected is given, says that the login is saved, and runs `whoami` with it.
 [[nodiscard]] Result<int> report_login(const Invocation& args, CliContext& cli, const std::string& name,
                                        const std::string& user, const std::string& role);
 
