@@ -87,6 +87,38 @@ class Logins(TeamCase):
                 with self.idp.changed(userinfo={"sub": "another"}):
                     self.assertIn("another sub", self.refusal(f"many{number}"))
 
+    def use_groups_claim(self, claim):
+        self.ctl.run("sso", "set", "--groups-claim", claim)
+        self.addCleanup(self.ctl.run, "sso", "set", "--groups-claim", "groups")
+
+    def test_roles_as_zitadel_sends_them_are_groups(self):
+        claim = "urn:zitadel:iam:org:project:roles"
+        self.use_groups_claim(claim)
+        self.idp.account("zita")
+        with self.idp.changed(userinfo={claim: {"ops": {"2840": "example.com"}, "admins": False}}):
+            self.assert_is(self.log_in("zita"), "zita@example.com", "operator")
+
+    def test_the_domain_as_google_sends_it_admits_only_its_accounts(self):
+        self.use_groups_claim("hd")
+        self.ctl.run("user", "add", "group:example.com", "--role", "viewer")
+        self.idp.account("gail")
+        for claims in {}, {"hd": "example.com.example.org"}:
+            with self.idp.changed(id_token=claims):
+                self.assertIn("has no access", self.refusal("gail"))
+        with self.idp.changed(id_token={"hd": "example.com"}):
+            self.assert_is(self.log_in("gail"), "gail@example.com", "viewer")
+
+    def test_invalid_scope_gets_a_remedy_that_works(self):
+        def start(key):
+            return ask(self.laptop, self.ctl, "POST", "/auth/sso/start", key.start()).json
+        key = LoginKey("script")
+        address = f"http://127.0.0.1:8019/callback?error=invalid_scope&state={start(key)['state']}"
+        refusal = json.dumps(ask(self.laptop, self.ctl, "POST", "/auth/sso/finish", key.finish(address)).json)
+        self.assertRegex(refusal, "scopes 'openid email profile groups'.*p2p_admin sso set --scope openid")
+        self.ctl.run("sso", "set", "--scope", "openid")
+        self.addCleanup(self.ctl.run, "sso", "set", "--scope", "")
+        self.assertEqual(query_of(start(key)["authorization_url"])["scope"], "openid email profile")
+
     def test_claims_as_entra_sends_them_get_a_remedy_that_works(self):
         self.idp.account("entra", email_verified=None)
         with self.idp.changed(id_token={"_claim_names": {"groups": "src1"},

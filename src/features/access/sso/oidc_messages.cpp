@@ -20,6 +20,8 @@ constexpr std::size_t max_provider_response = std::size_t{1} << 20;
 /// The three requests that finish a login must fit into the time for which clients wait.
 constexpr std::chrono::seconds provider_timeout{6};
 constexpr std::chrono::seconds provider_clock_leeway{120};
+/// Of an object of groups. No cluster can name more groups than this.
+constexpr std::size_t max_group_keys = AccessTable::max_users;
 
 bool lists(const Value& list, std::string_view word) {
   return list.is_array() && std::ranges::count(list.as_array(), Value(word)) > 0;
@@ -44,18 +46,6 @@ std::string form_of(std::initializer_list<std::pair<std::string_view, std::strin
   for (const auto& [name, value] : members)
     form += fmt::format("{}{}={}", form.empty() ? "" : "&", name, percent_encoded(value));
   return form;
-}
-
-/// Some providers refuse a scope that they do not know.
-std::string scope_text(const SsoProvider& provider, const OidcEndpoints& endpoints) {
-  const auto is_offered = [&](const char* scope) { return std::ranges::count(endpoints.scopes, scope) > 0; };
-  std::vector<std::string> scopes{"openid"};
-  for (const char* standard : {"email", "profile"})
-    if (endpoints.scopes.empty() || is_offered(standard)) scopes.emplace_back(standard);
-  if (provider.scopes.empty() && is_offered("groups")) scopes.emplace_back("groups");
-  for (const std::string& scope : provider.scopes)
-    if (std::ranges::count(scopes, scope) == 0) scopes.push_back(scope);
-  return fmt::format("{}", fmt::join(scopes, " "));
 }
 
 /// A name with dots is first taken as it is, as in https://example.com/groups, and then as a path: realm_access.roles.
@@ -110,6 +100,19 @@ Result<std::string> name_in_claims(const Value& claims, const SsoProvider& provi
   return lower_case(name.as_string());
 }
 
+/// Zitadel sends {"ops": {"ID": "DOMAIN"}}. A key whose value is false or null denies the membership.
+Result<std::vector<std::string>> keys_as_groups(const Object& members, const std::string& claim) {
+  if (members.size() > max_group_keys)
+    return unusable_claim(
+        fmt::format("the claim {} has {} keys, and at most {} are read as groups", claim, members.size(),
+                    max_group_keys),
+        "an administrator must let the provider send only the groups that the cluster uses");
+  std::vector<std::string> groups;
+  for (const auto& [name, value] : members)
+    if (!value.is_null() && value != Value(false)) groups.push_back(name);
+  return groups;
+}
+
 Result<std::vector<std::string>> groups_in_claims(const Value& claims, const SsoProvider& provider) {
   const Value& claim = claim_named(claims, provider.groups_claim);
   if (claim.is_null() && (!claims["_claim_names"][provider.groups_claim].is_null() ||
@@ -118,6 +121,7 @@ Result<std::vector<std::string>> groups_in_claims(const Value& claims, const Sso
                           "an administrator must set a group filter at the provider; in Microsoft Entra, "
                           "send only the groups assigned to the application");
   if (claim.is_null()) return {};
+  if (claim.is_object()) return keys_as_groups(claim.as_object(), provider.groups_claim);
   std::vector<std::string> groups;
   for (const Value& group : claim.is_array() ? claim.as_array() : Array{claim}) {
     if (!group.is_string() && group.kind() != Value::Kind::integer)
@@ -173,6 +177,18 @@ Result<ProviderUrl> discovery_url(const SsoProvider& provider) {
                             ".well-known/openid-configuration");
 }
 
+/// Some providers refuse a scope that they do not know.
+std::string scope_text(const SsoProvider& provider, const OidcEndpoints& endpoints) {
+  const auto is_offered = [&](const char* scope) { return std::ranges::count(endpoints.scopes, scope) > 0; };
+  std::vector<std::string> scopes{"openid"};
+  for (const char* standard : {"email", "profile"})
+    if (endpoints.scopes.empty() || is_offered(standard)) scopes.emplace_back(standard);
+  if (provider.scopes.empty() && is_offered("groups")) scopes.emplace_back("groups");
+  for (const std::string& scope : provider.scopes)
+    if (std::ranges::count(scopes, scope) == 0) scopes.push_back(scope);
+  return fmt::format("{}", fmt::join(scopes, " "));
+}
+
 std::string authorization_url(const SsoProvider& provider, const OidcEndpoints& endpoints,
                               const OidcAttempt& attempt) {
   return endpoints.authorization + (endpoints.authorization.contains('?') ? '&' : '?') +
@@ -221,7 +237,10 @@ Result<void> check_id_claims(const Value& claims, const SsoProvider& provider, s
                              WallTime now) {
   const Value client(provider.client_id);
   const Value &audience = claims["aud"], &party = claims["azp"];
-  if (claims["iss"] != Value(provider.issuer)) return refused_token("has another issuer");
+  // Google documents both spellings.
+  const bool is_short_google =
+      provider.issuer == "https://accounts.google.com" && claims["iss"] == Value("accounts.google.com");
+  if (claims["iss"] != Value(provider.issuer) && !is_short_google) return refused_token("has another issuer");
   if (audience != client && !lists(audience, provider.client_id))
     return refused_token("has another audience");
   if (party != client && (!party.is_null() || (audience.is_array() && audience.size() > 1)))

@@ -31,6 +31,8 @@ struct OidcAttempt {
 };
 
 [[nodiscard]] Result<ProviderUrl> discovery_url(const SsoProvider& provider);
+/// The scopes that a login requests, separated by spaces.
+[[nodiscard]] std::string scope_text(const SsoProvider& provider, const OidcEndpoints& endpoints);
 [[nodiscard]] std::string authorization_url(const SsoProvider& provider, const OidcEndpoints& endpoints,
                                             const OidcAttempt& attempt);
 [[nodiscard]] OutsideRequest provider_request(const SsoProvider& provider, const ProviderUrl& url);
@@ -44,7 +46,7 @@ struct OidcAttempt {
 [[nodiscard]] bool is_self_contained(const Value& claims, const SsoProvider& provider);
 /// Adds the members that the token lacks. unauthenticated if they are about someone else.
 [[nodiscard]] Result<void> add_user_info(Value& claims, const Value& user_info);
-/// forbidden if the groups are left out or malformed.
+/// The groups are a name, a list of names, or the keys of an object. forbidden if they are left out or malformed.
 [[nodiscard]] Result<SsoIdentity> read_identity(const Value& claims, const SsoProvider& provider);
 
 /// unauthenticated: "the provider's ID token " and `why`.

@@ -173,6 +173,29 @@ TEST_F(OidcMessages, groups_may_be_one_text_numbers_or_a_nested_list) {
   EXPECT_TRUE(groups("email.x.", "{}").empty());
 }
 
+TEST_F(OidcMessages, the_keys_of_an_object_are_groups_unless_their_value_denies_it) {
+  const Value sent =
+      claims(R"({"groups": {"ops": {"28": "example.com"}, "dev": true, "root": false, "dba": null}})");
+  EXPECT_EQ(read_identity(sent, provider).value().groups, (std::vector<std::string>{"ops", "dev"}));
+}
+
+TEST_F(OidcMessages, an_object_with_too_many_keys_is_refused_and_not_cut) {
+  Value many = Value::object();
+  for (std::size_t i = 0; i < AccessTable::max_users; ++i) many.set(std::to_string(i), true);
+  EXPECT_EQ(read_identity(claims().set("groups", many), provider).value().groups.size(),
+            AccessTable::max_users);
+  many.set("one more", true);
+  EXPECT_TRUE(
+      read_identity(claims().set("groups", many), provider).error().message().contains("has 2001 keys"));
+}
+
+TEST_F(OidcMessages, only_google_may_leave_the_scheme_out_of_its_issuer) {
+  const char* const sent = R"({"iss": "accounts.google.com"})";
+  EXPECT_NE(fault_of(sent), "none");
+  provider.issuer = "https://accounts.google.com";
+  EXPECT_EQ(fault_of(sent), "none");
+}
+
 TEST_F(OidcMessages, groups_that_are_left_out_or_malformed_are_not_taken_for_none) {
   for (const char* changes : {R"({"_claim_names": {"groups": "src1"}})", R"({"hasgroups": true})"})
     EXPECT_TRUE(read_identity(claims(changes), provider)

@@ -22,6 +22,7 @@ struct SsoAttempt {
   std::string issuer{}, client_id{};
   std::string address{};  ///< of the client
   Instant began{};
+  std::string scopes{};  ///< that it has requested
 };
 
 class SsoAttempts {

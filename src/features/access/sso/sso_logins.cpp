@@ -55,6 +55,20 @@ bool is_signed_by(const SsoFinish& request, const std::string& public_key) {
          ring->find(ring->ids().front())->verify(sso_signed_text(request.state, request.code), *signature);
 }
 
+Error refusal_by_provider(const SsoFinish& request, const std::string& scopes) {
+  Error error(Errc::unauthenticated,
+              "the identity provider has refused the login: " +
+                  quoted_from_provider(request.error + (request.error_description.empty() ? "" : ": ") +
+                                       request.error_description),
+              Value{{"reason", "provider"}});
+  if (request.error == "invalid_scope")
+    error.with("hint", fmt::format("the login requested the scopes '{}'; an administrator can allow them for "
+                                   "this client at the provider, "
+                                   "or request only the standard ones: p2p_admin sso set --scope openid",
+                                   scopes));
+  return error;
+}
+
 Value shown_claims(Value claims) {
   std::erase_if(claims.make_object(), [](const Member& claim) {
     return claim.first == "nonce" || claim.first.ends_with("_hash") || claim.first == "_claim_sources" ||
@@ -121,6 +135,7 @@ void SsoLogins::start(const SsoStart& request, std::string address, AccessDone<S
       *provider, [this, provider = *provider, attempt = std::move(attempt),
                   done = std::move(done)](const Result<OidcEndpoints>& endpoints) mutable {
         if (!endpoints) return done(fail(endpoints.error()));
+        attempt.scopes = scope_text(provider, *endpoints);
         attempt.began = node_.clock.now();
         SsoStarted started{attempt.oidc.state, authorization_url(provider, *endpoints, attempt.oidc),
                            SsoAttempts::lifetime};
@@ -139,12 +154,7 @@ Result<SsoAttempt> SsoLogins::take_attempt(const SsoFinish& request) {
     return start_again("this login was started in another browser or on another machine");
   if (!request.iss.empty() && request.iss != attempt->issuer)
     return start_again("the response is from another identity provider");
-  if (!request.error.empty())
-    return fail(Errc::unauthenticated,
-                "the identity provider has refused the login: " +
-                    quoted_from_provider(request.error + (request.error_description.empty() ? "" : ": ") +
-                                         request.error_description),
-                Value{{"reason", "provider"}});
+  if (!request.error.empty()) return fail(refusal_by_provider(request, attempt->scopes));
   if (request.code.empty() || request.code.size() > max_code_bytes)
     return start_again("the identity provider has returned no usable code");
   return *std::move(attempt);

@@ -174,7 +174,8 @@ Command sso_command() {
                    .purpose = "request this scope besides openid, email and profile; repeatable",
                    .repeatable = true},
                   {"--name-claim", "CLAIM", "the claim that becomes the user's name", "email"},
-                  {"--groups-claim", "CLAIM", "the claim that lists the user's groups", "groups"},
+                  {"--groups-claim", "CLAIM",
+                   "the claim that lists the user's groups, or has them as its keys", "groups"},
                   dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin sso set --issuer https://id.example.com --client-id p2p --url "
