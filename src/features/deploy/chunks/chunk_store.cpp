@@ -141,7 +141,9 @@ Result<void> ChunkStore::add(const std::string& owner, const std::vector<Compres
     if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
       return system_failure(folder.native(), "mkdir");
   std::deque<ChunkDraft> drafts;
+  std::set<ChunkId> seen;
   for (const CompressedChunk& chunk : chunks) {
+    if (!seen.insert(chunk.id).second) continue;
     if (auto written = drafts.emplace_back(path_of(owner, chunk.id)).write(chunk.frame); !written)
       return written;
     if (drafts.size() < chunks_per_sync) continue;

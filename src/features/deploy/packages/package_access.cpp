@@ -1,5 +1,8 @@
 #include "deploy/packages/package_access.hpp"
 
+#include <fmt/format.h>
+
+#include "base/secrets/digest.hpp"
 #include "base/threads/pool_job.hpp"
 
 namespace p2p {
@@ -10,6 +13,14 @@ Value description_of(const std::string& hash, const PackageStore::Progress& prog
                {"size", progress.size > 0 ? Value(static_cast<std::int64_t>(progress.size)) : Value()},
                {"received", static_cast<std::int64_t>(progress.received)},
                {"complete", progress.complete}};
+}
+
+/// Administrators can read every package anyway, so they share their chunks. The id tells users of one name apart.
+std::string owner_of_chunks(const Caller& caller) {
+  const std::string who = caller.role == Role::admin
+                              ? "administrators"
+                              : fmt::format("user {} {}", caller.user_id, caller.subject);
+  return hex(as_text(sha256(who))).substr(0, 16);
 }
 
 }  // namespace
@@ -39,9 +50,35 @@ void PackageAccess::transfer(Work work, Then done) {
   });
 }
 
-void PackageAccess::add(std::string_view hash, std::uint64_t offset, std::uint64_t size, std::string piece,
-                        Done done) {
+/// Only a small package may use the last room on the disk. Many small uploads count as a large one.
+void PackageAccess::upload(const Caller& by, std::size_t bytes, std::move_only_function<Result<Value>()> work,
+                           Done done) {
+  if (by.role == Role::admin) return transfer(std::move(work), std::move(done));
+  const std::string user = owner_of_chunks(by);
+  const Result<UploadAllowance::Amount> used = allowance_.used_by(user, loop_.clock().now());
+  if (!used) return done(fail(used.error()));
+  const bool needs_room = used->bytes > small_package_bytes;
   transfer(
+      [store = store_, bytes, needs_room, work = std::move(work)]() mutable -> Result<Value> {
+        if (auto room = needs_room ? store.check_room(bytes) : Result<void>(); !room)
+          return fail(room.error());
+        return work();
+      },
+      [this, user, bytes, done = std::move(done)](Result<Value> result) mutable {
+        if (result) {
+          const Value& chunks = (*result)["stored"];
+          const std::uint64_t files = chunks.is_null() ? 1 : static_cast<std::uint64_t>(chunks.as_int());
+          allowance_.add(user, {.files = files, .bytes = bytes}, loop_.clock().now());
+        }
+        done(std::move(result));
+      });
+}
+
+void PackageAccess::add(const Caller& by, std::string_view hash, std::uint64_t offset, std::uint64_t size,
+                        std::string piece, Done done) {
+  const std::size_t length = piece.size();
+  upload(
+      by, length,
       [store = store_, name = std::string(hash), offset, size, bytes = std::move(piece)]() -> Result<Value> {
         const Result<PackageStore::Progress> added = store.add(name, offset, bytes, size);
         if (!added) return fail(added.error());
@@ -50,9 +87,11 @@ void PackageAccess::add(std::string_view hash, std::uint64_t offset, std::uint64
       std::move(done));
 }
 
-void PackageAccess::assemble(std::string_view hash, std::string owner, std::string chunk_list, Done done) {
-  transfer(
-      [store = store_, name = std::string(hash), owner = std::move(owner),
+void PackageAccess::assemble(const Caller& by, std::string_view hash, std::string chunk_list, Done done) {
+  const std::size_t length = chunk_list.size();
+  upload(
+      by, length,
+      [store = store_, name = std::string(hash), owner = owner_of_chunks(by),
        list = std::move(chunk_list)]() -> Result<Value> {
         Result<std::vector<Chunk>> chunks = read_chunk_list(list);
         if (!chunks) return fail(chunks.error());
@@ -72,9 +111,11 @@ void PackageAccess::assemble(std::string_view hash, std::string owner, std::stri
       std::move(done));
 }
 
-void PackageAccess::add_chunks(std::string owner, std::string batch, Done done) {
-  transfer(
-      [store = store_, owner = std::move(owner), batch = std::move(batch)]() -> Result<Value> {
+void PackageAccess::add_chunks(const Caller& by, std::string batch, Done done) {
+  const std::size_t length = batch.size();
+  upload(
+      by, length,
+      [store = store_, owner = owner_of_chunks(by), batch = std::move(batch)]() -> Result<Value> {
         const Result<std::vector<CompressedChunk>> chunks = read_chunk_batch(batch);
         if (!chunks) return fail(chunks.error());
         if (auto added = store.add_chunks(owner, *chunks); !added) return fail(added.error());

@@ -14,6 +14,7 @@
 #include "base/threads/executor.hpp"
 #include "deploy/packages/package_fetches.hpp"
 #include "deploy/packages/package_store.hpp"
+#include "deploy/packages/upload_allowance.hpp"
 #include "model/caller.hpp"
 
 namespace p2p {
@@ -33,12 +34,13 @@ class PackageAccess final {
   /// How much of a package is here: {"package","size","received","complete"}; `size` is null while it is unknown.
   void describe(std::string_view hash, Done done);
   /// Adds a piece that begins at `offset`. `size`: of the whole package, or 0. Responds as `describe`.
-  void add(std::string_view hash, std::uint64_t offset, std::uint64_t size, std::string piece, Done done);
+  void add(const Caller& by, std::string_view hash, std::uint64_t offset, std::uint64_t size,
+           std::string piece, Done done);
   /// Takes a client's list of chunks, and completes the package if all are here. Responds as `describe`, and with the numbers
-  /// of the chunks that are `missing`. `owner`: as in ChunkStore.
-  void assemble(std::string_view hash, std::string owner, std::string chunk_list, Done done);
+  /// of the chunks that are `missing`.
+  void assemble(const Caller& by, std::string_view hash, std::string chunk_list, Done done);
   /// Responds with {"stored": the number of chunks}.
-  void add_chunks(std::string owner, std::string batch, Done done);
+  void add_chunks(const Caller& by, std::string batch, Done done);
   /// Fetches the package from other nodes if it is missing, and offers it to all nodes for so long. Responds as `describe`.
   void share(std::string_view hash, std::chrono::seconds time, Done done);
 
@@ -53,6 +55,8 @@ class PackageAccess final {
   /// Runs `work` on the pool, unless `max_pieces` are running.
   template <class Work, class Then>
   void transfer(Work work, Then done);
+  /// The same for work that stores `bytes`, within the user's allowance.
+  void upload(const Caller& by, std::size_t bytes, std::move_only_function<Result<Value>()> work, Done done);
   /// `read`, behind the check of the node's rights.
   [[nodiscard]] std::function<Result<std::string>()> if_permitted(const Caller& node, std::string_view hash,
                                                                   Read read) const;
@@ -61,6 +65,7 @@ class PackageAccess final {
   PackageStore store_;
   PackageFetches& fetches_;
   IsDeployed is_deployed_;
+  UploadAllowance allowance_;
   std::size_t pieces_ = 0;
   std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

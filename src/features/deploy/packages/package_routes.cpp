@@ -8,7 +8,6 @@
 
 #include <fmt/format.h>
 
-#include "base/secrets/digest.hpp"
 #include "deploy/deploy.hpp"
 #include "model/rights.hpp"
 #include "service_layer/api_context.hpp"
@@ -58,30 +57,21 @@ void add_to_package(PackageAccess& packages, ApiContext& api, const Request& req
   const auto offset = read_number(query->get("offset")), size = read_number(query->get("size"));
   if (!offset || !size) return respond_error(api, request, exchange, no_number(offset ? "size" : "offset"));
   if (!may_store(api, request, exchange)) return;
-  packages.add(request.path_params[0], *offset, *size, std::string(request.http.body),
+  packages.add(*request.caller, request.path_params[0], *offset, *size, std::string(request.http.body),
                upload_responder(api, request, exchange));
-}
-
-/// Administrators can read every package anyway, so they share their chunks. The id tells users of one name apart.
-std::string owner_of_chunks(const Caller& caller) {
-  const std::string who = caller.role == Role::admin
-                              ? "administrators"
-                              : fmt::format("user {} {}", caller.user_id, caller.subject);
-  return hex(as_text(sha256(who))).substr(0, 16);
 }
 
 void assemble_package(PackageAccess& packages, ApiContext& api, const Request& request,
                       HttpExchange& exchange) {
   if (!parse_query(api, request, exchange) || !may_store(api, request, exchange)) return;
-  packages.assemble(request.path_params[0], owner_of_chunks(*request.caller), std::string(request.http.body),
+  packages.assemble(*request.caller, request.path_params[0], std::string(request.http.body),
                     upload_responder(api, request, exchange));
 }
 
 void add_package_chunks(PackageAccess& packages, ApiContext& api, const Request& request,
                         HttpExchange& exchange) {
   if (!parse_query(api, request, exchange) || !may_store(api, request, exchange)) return;
-  packages.add_chunks(owner_of_chunks(*request.caller), std::string(request.http.body),
-                      responder(api, request, exchange));
+  packages.add_chunks(*request.caller, std::string(request.http.body), responder(api, request, exchange));
 }
 
 void share_package(PackageAccess& packages, ApiContext& api, const Request& request, HttpExchange& exchange) {

@@ -259,6 +259,11 @@ Result<std::string> PackageStore::read_chunks(std::string_view hash, const Chunk
   return chunked_.chunks().read_batch(index->owner, ids);
 }
 
+Result<void> PackageStore::check_room(std::uint64_t bytes) const {
+  if (auto room = check_room_for_package(directory_, bytes); !room) return fail(not_stored(room.error()));
+  return {};
+}
+
 void PackageStore::discard(std::string_view hash) const {
   if (!is_package_hash(hash)) return;
   ::unlink(complete_file(hash).c_str());

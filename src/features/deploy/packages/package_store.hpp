@@ -68,6 +68,9 @@ class PackageStore {
   /// A batch that begins with the requested chunks; not_found unless the package has that index here.
   [[nodiscard]] Result<std::string> read_chunks(std::string_view hash, const ChunkRequest& request) const;
 
+  /// unavailable if so many bytes more would leave too little room for the node's own state.
+  [[nodiscard]] Result<void> check_room(std::uint64_t bytes) const;
+
   void discard(std::string_view hash) const;
   /// Keeps a complete package at least until then. Meanwhile any node of the cluster may read it.
   [[nodiscard]] Result<void> share(std::string_view hash, WallTime until) const;
