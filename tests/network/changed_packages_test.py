@@ -6,6 +6,7 @@ import pathlib
 import random
 import signal
 import subprocess
+import tarfile
 import time
 import unittest
 
@@ -25,6 +26,21 @@ PYTHON = """import sys
 sys.path.insert(0, ".")
 from p2p_client import Cluster
 Cluster().deploy("shop", role="worker", batch="100%", healthy_for=0)
+"""
+# Most batches repeat one chunk, which counts the same.
+FLOOD = """import http.client, json, ssl, sys
+node = http.client.HTTPSConnection(sys.argv[1], context=ssl._create_unverified_context())
+node.request("POST", "/auth/token", headers={"Authorization": "Bearer " + sys.argv[2]})
+token = json.load(node.getresponse())["access_token"]
+for sent in range(500):
+    batch = b"".join(b"p\\0\\0\\0\\4" + (sent * 256 + i if sent < 8 else 0).to_bytes(4, "big") for i in range(256))
+    node.request("PUT", "/package-chunks", batch,
+                 {"Authorization": "Bearer " + token, "Content-Type": "application/octet-stream"})
+    response = node.getresponse()
+    text = response.read().decode()
+    if response.status != 200:
+        break
+print(sent, response.status, text)
 """
 
 
@@ -152,6 +168,48 @@ class ChangedPackages(NetworkCase):
         self.start_all()
         self.laptop.run("deploy", "rollback", "shop", "--yes")
         self.check_files(first)
+
+    def test_backup_and_status_report_a_kept_version_that_is_damaged_until_it_is_deployed_again(self):
+        self.deploy()
+        stored = self.ctl.state / "packages"
+        index, = stored.glob("*.index")
+        chunks = set(stored.glob("chunks/*/*"))
+        changed = self.app.files[0]
+        original = changed.read_bytes()
+        changed.write_bytes(b"another version")
+        self.deploy()
+        newer, = set(stored.glob("*.index")) - {index}
+        only_in_first = next(chunk for chunk in chunks if bytes.fromhex(chunk.name) not in newer.read_bytes())
+        for worker in self.workers:
+            worker.stop()
+        only_in_first.write_bytes(only_in_first.read_bytes()[:-1])
+        backup = self.ctl.ran("backup", "state.tar.gz")
+        self.assertIn(f"warning: shop {index.stem[:7]}", backup.stderr)
+        self.assertIn("incomplete", backup.stderr)
+        self.assertNotIn("verified", backup.stderr)
+
+        def is_reported():
+            return f"version {index.stem[:7]}" in self.ctl.ran("status").stdout
+        until(is_reported, "status names the version", 150)
+        for worker in self.workers:
+            done("rm", "-r", worker.state / "packages")
+        self.start_all()
+        changed.write_bytes(original)
+        self.deploy()
+        until(lambda: not is_reported(), "the problem ends")
+        self.assertIn("verified", self.ctl.ran("backup", "state.tar.gz", "--force").stderr)
+
+    def test_chunks_that_a_user_never_deploys_are_limited_and_stay_out_of_backups(self):
+        self.deploy()
+        token = self.ctl.run("user", "add", "ci", "--role", "viewer", "--api-key", "-q").strip()
+        self.ctl.run("allow", "ci", "deploy:shop", "--node", "web1")
+        flood = self.laptop.tool("/usr/bin/python3", "-c", FLOOD, self.ctl.at, token)
+        self.assertRegex(flood[1], "^391 413 .*may upload 16 GiB and 100000 chunks")
+        self.app.change_line()
+        self.deploy()
+        self.ctl.run("backup", "state.tar.gz")
+        with tarfile.open(self.ctl.home / "state.tar.gz") as archive:
+            self.assertLess(len(archive.getnames()), 1000)
 
     def start_all(self):
         if not self.ctl.node:

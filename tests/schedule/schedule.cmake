@@ -89,7 +89,7 @@ slow(20 browser.job_pages browser.notifications browser.programs api.program_req
 slow(15 api.vars api.cache api.cluster_logs api.config api.framing api.logs browser.bundle network.packages)
 slow(35 network.store_backup)
 slow(25 network.large_packages)
-slow(200 network.changed_packages)
+slow(320 network.changed_packages)
 slow(10 api.isolated_calls network.isolated_calls)
 slow(10 network.connections api.host_hostile network.python_failover)
 slow(30 cli.python_deploy network.python_discovery)

@@ -312,6 +312,7 @@ class DeployFeature final : public Feature {
     std::vector<FeatureProblem> all;
     table_.add_problems(all);
     local_.add_problems(all);
+    replicas_.add_problems(table_.snapshot(), all);
     stateful_starts_.add_problems(all);
     scheduler_.add_problems(all);
     if (node_.leadership.is_leader() && std::ranges::any_of(table_.snapshot().deployments, &may_miss_data))

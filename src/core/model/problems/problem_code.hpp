@@ -59,6 +59,7 @@ enum class ProblemCode : std::uint8_t {
   // Deployments and stores
   deployed_files_edited,
   deployed_version_missing,
+  package_lost,
   deployments_not_saved,
   service_runs_nowhere,
   placement_forbidden,

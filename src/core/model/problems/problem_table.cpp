@@ -208,6 +208,12 @@ constexpr ProblemType all[]{
      .subject = "{0}", .text = "{0}: the deployed version cannot be installed: {1}",
      .meaning = "A node cannot install the version that is deployed to it, for example because a restore has lost the package.",
      .remedy = "Remove the cause, and deploy the service again."},
+    {.code = package_lost, .name = "package_lost", .kind = "folder", .is_warning = true, .names = &ProblemScope::service,
+     .subject = "version {1} of {0}",
+     .text = "version {1} of {0}: this coordinator has no complete copy of it, and cannot get one from another node, so its "
+         "backups lack it, and a rollback or a new copy may fail: {2}",
+     .meaning = "A coordinator lacks a version that a service runs or can be rolled back to.",
+     .remedy = "Check the coordinator's disk. Start a machine that has had this version, or deploy the version again."},
     {.code = deployments_not_saved, .name = "deployments_not_saved", .kind = "folder", .subject = "{0}", .text = "{0}",
      .meaning = "A change of the deployments cannot be saved.", .remedy = remedy_check_coordinators},
     {.code = service_runs_nowhere, .name = "service_runs_nowhere", .kind = "deployment", .is_of_cluster = true,

@@ -1,12 +1,14 @@
 #include "deploy/packages/package_replicas.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/threads/pool_job.hpp"
 #include "deploy/plans/new_settings.hpp"
+#include "deploy/table/table_queries.hpp"
 
 namespace p2p {
 namespace {
@@ -17,8 +19,9 @@ constexpr PeerRoute replica_route{.verb = "POST",
                                   .scope = "admin:services",
                                   .timeout = std::chrono::seconds(150)};
 constexpr std::chrono::seconds package_lookup_timeout{3};
-constexpr std::chrono::seconds replica_start_time{60}, replica_start_interval{15};
-constexpr std::chrono::minutes replica_check_interval{10}, longest_replication_wait{1};
+/// A check looks for each file of a package. After a failure it also asks every other node, so the pause grows.
+constexpr std::chrono::seconds replica_check_interval{60}, replica_retry_step{15}, longest_replica_retry{120};
+constexpr std::chrono::minutes longest_replication_wait{1};
 
 }  // namespace
 
@@ -68,6 +71,7 @@ void PackageReplicas::ask_all(const Value& request,
 
 /// It first finds a coordinator that has the package, because a fetch from one that has just lost power would wait for long.
 void PackageReplicas::secure(const std::string& hash, Done done) {
+  checks_.erase(hash);  // it may have been uploaded again
   if (!node_.leadership.store().is_shared()) return done({});
   const auto securing =
       std::make_shared<Securing>(hash, std::move(done), node_.leadership.coordinators().size());
@@ -126,29 +130,38 @@ void PackageReplicas::read_settings(const std::string& hash, bool may_fetch,
 }
 
 void PackageReplicas::keep(const std::vector<std::string>& hashes) {
-  const Instant now = node_.clock.now();
-  std::erase_if(check_at_, [&](const auto& each) {
-    if (each.second > now) return false;
-    if (std::ranges::count(hashes, each.first) == 0) was_here_.erase(each.first);
-    return true;
-  });
-  for (const std::string& hash : hashes)
-    if (check_at_.emplace(hash, now + replica_check_interval).second)
-      fetches_.get(hash, [this, hash](const Result<void>& fetched) {
-        if (fetched) {
-          was_here_.insert(hash);
-          return;
-        }
-        // Just after a start, the nodes that have it may not be known yet.
-        if (const Instant now = node_.clock.now(); now < started_at_ + replica_start_time)
-          check_at_[hash] = now + replica_start_interval;
-        if (was_here_.erase(hash) > 0) {
-          node_.log.warn("Deploy", "this coordinator has lost a package, so check its disk: {}",
-                         fetched.error().message());
-        } else {
-          node_.log.debug("Deploy", "this coordinator has no copy of {}", fetched.error().message());
-        }
-      });
+  const std::set<std::string> needed(hashes.begin(), hashes.end());
+  std::erase_if(checks_, [&needed](const auto& each) { return !needed.contains(each.first); });
+  for (const std::string& hash : needed) {
+    Check& check = checks_[hash];
+    if (check.next > node_.clock.now()) continue;
+    check.next = Instant::max();
+    fetches_.get(hash, [this, hash](const Result<void>& fetched) { note_check(hash, fetched); });
+  }
+}
+
+void PackageReplicas::note_check(const std::string& hash, const Result<void>& fetched) {
+  const auto found = checks_.find(hash);
+  if (found == checks_.end()) return;
+  Check& check = found->second;
+  if (fetched) {
+    check = {.next = node_.clock.now() + replica_check_interval};
+    return;
+  }
+  const bool was_lost = check.is_lost();
+  const auto failures = static_cast<std::chrono::seconds::rep>(++check.failures);
+  check.next = node_.clock.now() + std::min(failures * replica_retry_step, longest_replica_retry);
+  check.error = fetched.error().message();
+  if (check.is_lost() && !was_lost)
+    node_.log.warn("Deploy", "this coordinator has no complete copy of {}", check.error);
+}
+
+void PackageReplicas::add_problems(const DeploymentTable& table, std::vector<FeatureProblem>& all) const {
+  if (std::ranges::none_of(checks_, [](const auto& each) { return each.second.is_lost(); })) return;
+  for (const auto& [service, package] : deployed_versions(table))
+    if (const auto check = checks_.find(package); check != checks_.end() && check->second.is_lost())
+      all.push_back(make_problem(ProblemCode::package_lost,
+                                 {service, std::string(short_hash(package)), check->second.error}));
 }
 
 }  // namespace p2p

@@ -8,12 +8,12 @@
 #include <chrono>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "deploy/packages/package_fetches.hpp"
 #include "deploy/plans/program_facts.hpp"
+#include "deploy/table/deployment.hpp"
 #include "feature/feature.hpp"
 
 namespace p2p {
@@ -38,25 +38,34 @@ class PackageReplicas {
   void secure_large(const std::string& hash, Done done);
   /// Fetches those of the packages that this node lacks. Call it once a second on a coordinator.
   void keep(const std::vector<std::string>& hashes);
+  /// Adds the versions of `table` that `keep` cannot get.
+  void add_problems(const DeploymentTable& table, std::vector<FeatureProblem>& all) const;
   /// `may_fetch`: also from other nodes.
   void read_settings(const std::string& hash, bool may_fetch,
                      std::move_only_function<void(const Result<Settings>&)> done);
 
  private:
   struct Securing;
+  struct Check {
+    Instant next{};
+    std::size_t failures = 0;  ///< in a row
+    std::string error{};       ///< of the last one
+
+    /// One failure may be a node that is restarting.
+    [[nodiscard]] bool is_lost() const { return failures > 1; }
+  };
 
   /// Sends a request to each coordinator, this one included.
   void ask_all(const Value& request,
                const std::function<void(const std::string& node, const Result<Value>& response)>& each);
   void replicate(const std::shared_ptr<Securing>& securing, const std::string& holder);
   void handle(const Value& request, NodeDone reply);
+  void note_check(const std::string& hash, const Result<void>& fetched);
 
   ClusterContext& node_;
   const PackageStore store_;
   PackageFetches& fetches_;
-  const Instant started_at_ = node_.clock.now();
-  std::map<std::string, Instant> check_at_;  // by hash
-  std::set<std::string> was_here_;           // at the last check
+  std::map<std::string, Check> checks_;  // by hash
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

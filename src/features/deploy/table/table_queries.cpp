@@ -1,5 +1,7 @@
 #include "deploy/table/table_queries.hpp"
 
+#include <set>
+
 namespace p2p {
 
 std::vector<std::string> packages_of(const Deployment& deployment) {
@@ -17,6 +19,20 @@ std::vector<std::string> needed_packages(const DeploymentTable& table) {
   std::vector<std::string> all = table.skipped_packages();
   for (const Deployment& deployment : table.deployments)
     for (std::string& package : packages_of(deployment)) all.push_back(std::move(package));
+  return all;
+}
+
+std::vector<DeployedVersion> deployed_versions(const DeploymentTable& table) {
+  std::vector<DeployedVersion> all;
+  for (const Deployment& deployment : table.deployments) {
+    std::set<std::string> packages;
+    for (const auto& [node, package] : deployment.canaries) packages.insert(package);
+    if (!deployment.package.empty()) {
+      packages.insert(deployment.package);
+      for (std::string& package : deployment.previous()) packages.insert(std::move(package));
+    }
+    for (const std::string& package : packages) all.push_back({deployment.service, package});
+  }
   return all;
 }
 

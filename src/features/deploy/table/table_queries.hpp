@@ -15,6 +15,13 @@ namespace p2p {
 [[nodiscard]] std::vector<std::string> packages_of(const Deployment& deployment);
 /// The packages that nodes may need, also if they join later or a deployment is rolled back.
 [[nodiscard]] std::vector<std::string> needed_packages(const DeploymentTable& table);
+
+struct DeployedVersion {
+  std::string service, package;
+};
+/// The versions that services run or can be rolled back to. A service that was removed has none.
+[[nodiscard]] std::vector<DeployedVersion> deployed_versions(const DeploymentTable& table);
+
 /// The services that are to run somewhere. One whose first rollout is under way is not expected yet.
 [[nodiscard]] std::vector<std::string> expected_deployments(const DeploymentTable& table);
 /// The deployments that this user has made, or whose copies are placed by this user's rules.

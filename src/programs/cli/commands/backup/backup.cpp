@@ -17,6 +17,7 @@
 #include "base/files/file_io.hpp"
 #include "base/files/staged_file.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/commands/backup/lost_versions.hpp"
 #include "cli/commands/backup/restore_state.hpp"
 #include "cli/commands/backup/state_owner.hpp"
 #include "cli/commands/backup/store_lag.hpp"
@@ -69,6 +70,9 @@ struct BackupResult {
   std::set<std::string> account_data;
   bool is_of_coordinator = false;
   std::optional<bool> are_stores_current{};
+  std::vector<std::string> lost_versions{};
+
+  [[nodiscard]] bool is_complete() const { return lost_versions.empty() && written.damaged_stores.empty(); }
 };
 
 /// The data folders of services that have, or had, their own account. `names` are paths in the state directory.
@@ -93,6 +97,8 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
   const std::optional<bool> are_stores_current = backup::wait_for_stores(folder, clock);
   Result<backup::Snapshot> snapshot = backup::take_snapshot(folder);
   if (!snapshot) return fail(std::move(snapshot.error()));
+  Result<std::vector<std::string>> lost = backup::lost_versions(*snapshot);
+  if (!lost) return fail(std::move(lost.error()));
   Result<backup::Written> written = backup::write_backup(*snapshot, file, path);
   if (!written) return fail(std::move(written.error()));
   const auto name_of = [](const backup::SnapshotFile& saved) { return saved.entry.name; };
@@ -100,9 +106,12 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
   const auto shows_coordinator = [](const std::string& name) {
     return name == ca_key_file || name.starts_with("stores/");
   };
-  return BackupResult{*std::move(written), std::move(snapshot->skipped_files),
+  return BackupResult{*std::move(written),
+                      std::move(snapshot->skipped_files),
                       data_of_accounts(std::views::transform(snapshot->files, name_of)),
-                      std::ranges::any_of(snapshot->files, shows_coordinator, name_of), are_stores_current};
+                      std::ranges::any_of(snapshot->files, shows_coordinator, name_of),
+                      are_stores_current,
+                      *std::move(lost)};
 }
 
 std::unexpected<Error> backup_exists(const std::string& path) {
@@ -200,6 +209,12 @@ Result<int> check_archive_only(int archive, const std::string& path, CliContext&
   return 0;
 }
 
+std::string_view verdict_of(const BackupResult& result, bool is_piped) {
+  if (!result.is_complete()) return "incomplete; see the warnings above";
+  return is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
+                  : "verified";
+}
+
 Result<int> back_up_state(const Invocation& args, CliContext& cli) {
   const Result<LocalState> state = find_local_state(args, cli);
   if (!state) return fail(state.error());
@@ -238,6 +253,11 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       {"damaged", warn_of_each(cli, written.damaged_stores,
                                "is damaged or missing, so this backup has at most the last snapshot of that "
                                "store; keep your earlier backups")},
+      {"lost_versions",
+       warn_of_each(cli, result->lost_versions,
+                    "is damaged or missing on this machine, so this backup cannot restore that version of a "
+                    "service; keep your earlier backups, and back up again in two minutes, when the node has "
+                    "fetched it or 'p2p_admin status' says why it cannot")},
       {"changed", warn_of_each(cli, written.changed_files,
                                "changed while it was copied; for an exact copy, stop the "
                                "service that writes it and back up again")}};
@@ -257,9 +277,7 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       "-r RECIPIENT > FILE\n"
       "Copy the services folder, the configuration file and any /etc/p2p_admin/managed-*.json separately.\n",
       state->folder.native(), is_piped ? "standard output" : path, quantity(written.files, "file"),
-      text_of_bytes(static_cast<double>(written.bytes)),
-      is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
-               : "verified"));
+      text_of_bytes(static_cast<double>(written.bytes)), verdict_of(*result, is_piped)));
   if (result->is_of_coordinator && !are_stores_current.has_value())
     cli.terminal.note(
         "With several coordinators, only the writer's backup is sure to have the latest writes to stores.\n");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <iterator>
+#include <set>
 #include <system_error>
 
 #include <fcntl.h>
@@ -11,6 +12,7 @@
 
 #include "base/files/file_io.hpp"
 #include "cli/commands/backup/layout.hpp"
+#include "deploy/chunks/chunk_index.hpp"
 #include "state/state_dir.hpp"
 
 namespace p2p::backup {
@@ -21,6 +23,7 @@ namespace fs = std::filesystem;
 /// Smaller files are read at once, which saves a file descriptor each.
 constexpr std::uint64_t max_held_bytes = std::uint64_t{64} * 1024;
 constexpr int max_snapshot_tries = 5;
+constexpr std::string_view chunks_folder = "packages/chunks/";
 
 /// Sorted; empty when the folder has just been removed.
 Result<std::vector<std::string>> names_below(const fs::path& root, const std::string& folder) {
@@ -71,14 +74,14 @@ Result<void> add_name(Snapshot& snapshot, const std::string& name, Part part) {
   if (S_ISDIR(facts.st_mode)) {
     added.entry.type = Entry::Type::folder;
     snapshot.files.push_back(std::move(added));
-    return add_folder(snapshot, name, part);
+    return name.starts_with(chunks_folder) ? Result<void>() : add_folder(snapshot, name, part);
   }
   if (is_link_within_service(name, added.entry.target)) {
     added.entry.type = Entry::Type::symbolic_link;
   } else if (!S_ISREG(facts.st_mode)) {
     snapshot.skipped_files.push_back(name);
     return {};
-  } else if (part == Part::state && !is_database_file(name) && !name.starts_with("packages/chunks/")) {
+  } else if (part == Part::state && !is_database_file(name) && !name.starts_with(chunks_folder)) {
     const Result<bool> is_there = hold_file(added, path);
     if (!is_there) return fail(is_there.error());
     if (!*is_there) return {};
@@ -136,6 +139,23 @@ Result<bool> add_state_files(Snapshot& snapshot) {
   return logs == audit_logs_in(snapshot.folder);
 }
 
+/// A damaged index names no chunks; `lost_versions` reports it if its package is needed.
+Result<void> add_chunks(Snapshot& snapshot) {
+  std::set<std::string> names;
+  for (const SnapshotFile& each : snapshot.files) {
+    if (!each.entry.name.starts_with("packages/") || !each.entry.name.ends_with(".index")) continue;
+    const Result<std::string> bytes = each.read(max_index_bytes);
+    if (!bytes) return fail(bytes.error());
+    const Result<ChunkIndex> index = read_chunk_index(*bytes);
+    if (!index) continue;
+    for (const Chunk& chunk : index->chunks)
+      names.insert(std::string(chunks_folder) + index->owner + '/' + name_of_chunk(chunk.id));
+  }
+  for (const std::string& name : names)
+    if (auto added = add_name(snapshot, name, Part::state); !added) return added;
+  return {};
+}
+
 void allow_many_open_files() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
@@ -144,6 +164,17 @@ void allow_many_open_files() {
 }
 
 }  // namespace
+
+Result<std::string> SnapshotFile::read(std::size_t max_bytes) const {
+  if (!file) return bytes.value_or("").substr(0, max_bytes);
+  return read_at(file.get(), 0, std::min<std::uint64_t>(entry.size, max_bytes), entry.name);
+}
+
+const SnapshotFile* Snapshot::find(std::string_view name) const {
+  const auto found =
+      std::ranges::find_if(files, [name](const SnapshotFile& each) { return each.entry.name == name; });
+  return found == files.end() ? nullptr : &*found;
+}
 
 Result<Snapshot> take_snapshot(const fs::path& folder) {
   if (struct stat facts{}; ::stat((folder / "cluster.json").c_str(), &facts) != 0) {
@@ -165,6 +196,7 @@ Result<Snapshot> take_snapshot(const fs::path& folder) {
       if (auto added = add_folder(snapshot, name, Part::service_data); !added)
         return fail(std::move(added.error()));
     }
+    if (auto added = add_chunks(snapshot); !added) return fail(std::move(added.error()));
     return snapshot;
   }
   return fail(Errc::unavailable, folder.native() + ": the audit log keeps being rotated; try again later");

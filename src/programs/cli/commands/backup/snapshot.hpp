@@ -3,12 +3,13 @@
 // Nodes replace their files by renaming, under the directory's lock, and append to their logs. So it is enough to open all
 // files and note their sizes under that lock, which takes milliseconds. Services write as they like, so their data is only
 // listed here and read later. So are the databases of stores, of which SQLite gives a consistent image, and
-// the many chunks of packages, which never change.
+// the many chunks of packages, which never change. Chunks that belong to no complete package are left out.
 #pragma once
 
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/files/unique_fd.hpp"
@@ -22,12 +23,17 @@ struct SnapshotFile {
   /// A file of the node has one of these two; one of a service, a database or a chunk has neither.
   std::optional<std::string> bytes{};
   UniqueFd file{};
+
+  /// The beginning of a file of the node.
+  [[nodiscard]] Result<std::string> read(std::size_t max_bytes) const;
 };
 
 struct Snapshot {
   std::filesystem::path folder;
   std::vector<SnapshotFile> files;         ///< each folder before its entries
   std::vector<std::string> skipped_files;  ///< special files, and links that a restore would not accept
+
+  [[nodiscard]] const SnapshotFile* find(std::string_view name) const;
 };
 
 /// not_found when no node has run in `folder`.
