@@ -92,6 +92,23 @@ class Applications(NetworkCase):
         self.assert_refused(self.deploy_worker())
         self.assertFalse((self.web.home / "services/worker").exists())
 
+    def test_an_old_writer_gets_no_commit_and_its_deployment_is_listed_later(self):
+        self.start(NEW, NEW)
+        first = self.package()
+        for words in ("init -q", "add shop", "-c user.name=test -c user.email=test@localhost commit -q -m first"):
+            self.assertEqual(self.ctl.tool("git", "-C", self.ctl.home, *words.split())[0], 0)
+        for program in (OLD, NEW):
+            self.ctl.stop()
+            self.ctl.program = program
+            self.ctl.start("coordinator")
+            self.ctl.wait_nodes("ctl", "web")
+            self.ctl.program = NEW
+            if program == OLD:
+                deployed = self.deploy(program_files(PROGRAM, version=2))
+                self.assertEqual(deployed.returncode, 0, deployed)
+        self.assertEqual([(row["package"], row["outcome"]) for row in self.ctl.json("deploy", "ls", "shop")["recent"]],
+                         [(self.package(), "done"), (first, "done")])
+
     def test_release_1_4_0_opens_a_table_that_knows_of_data(self):
         self.start(NEW, NEW)
         self.ctl.run("run", "--in", "shop", "--", 'touch "$DATA_DIR/rows"')

@@ -16,4 +16,9 @@ namespace p2p {
 /// The name of the service if the document has no folder.
 [[nodiscard]] std::string offered_folder(const CatalogueView::Offer<OfferedService>& offer);
 
+/// Adds the hash of a deployed version to the document of one service.
+[[nodiscard]] std::string with_package(std::string document, const std::string& package);
+/// Empty if the document has none, or an invalid one.
+[[nodiscard]] std::string offered_package(const CatalogueView::Offer<OfferedService>& offer);
+
 }  // namespace p2p

@@ -112,6 +112,7 @@ Value copy_row(const std::string& node, const Value& report) {
     row.set(key, is_count(report[key]) ? report[key] : Value());
   for (const char* key : {"p50_ms", "p95_ms"})
     row.set(key, is_count(report[key]) || report[key].kind() == Value::Kind::real ? report[key] : Value());
+  if (report["package"].is_string()) row.set("package", bounded_text(report["package"]));
   if (report["kind"] == Value("program")) row.set("kind", "program");
   if (report["process"].is_object()) row.set("process", copy_process(report["process"]));
   if (Value confinement = copy_confinement(report["confinement"]); !confinement.is_null())

@@ -12,8 +12,8 @@ Value own_copy(const Value& described, const ServiceSlot& slot, const CallStats:
              {"calls", counters.ended.get()},
              {"errors", failed_calls(counters)},
              {"restarts", slot.restarts}};
-  for (const char* key :
-       {"status", "program", "health", "reason", "update", "problem", "confinement", "process", "kind"})
+  for (const char* key : {"status", "program", "health", "reason", "update", "problem", "confinement",
+                          "process", "kind", "package"})
     if (const Value& value = described[key]; !value.is_null()) copy.set(key, value);
   if (described["waits_long"] == Value(true)) copy.set("problem", described["step"]);
   if (slot.running != nullptr && slot.running->instance().memory_bytes() > 0)

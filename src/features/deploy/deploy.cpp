@@ -11,6 +11,7 @@
 #include "deploy/data/data_warnings.hpp"
 #include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
+#include "deploy/machine/running_packages.hpp"
 #include "deploy/machine/stateful_starts.hpp"
 #include "deploy/machine/versions_to_keep.hpp"
 #include "deploy/maintenance/drainer.hpp"
@@ -255,6 +256,7 @@ class DeployFeature final : public Feature {
                  .expect_change = [&node](const std::string& name) { node.loader.expect_change(name); },
                  .check_health = std::bind_front(&check_service_health, std::ref(node)),
                  .kill_since = std::bind_front(&LiveVersions::kill_since, &node.services.versions())}),
+        running_packages_(node, keeper_),
         replicas_(node, store, versions_.fetches()),
         table_(node),
         data_ledger_(node, table_, data_),
@@ -286,6 +288,7 @@ class DeployFeature final : public Feature {
   [[nodiscard]] DeploymentChanges& changes() { return changes_; }
   [[nodiscard]] CopyChanges& copy_changes() { return copy_changes_; }
   [[nodiscard]] DeploymentReader& reader() { return reader_; }
+  [[nodiscard]] RunningPackages& running_packages() { return running_packages_; }
 
   void tick() override {
     if (node_.is_stopping) return;
@@ -300,6 +303,7 @@ class DeployFeature final : public Feature {
       local_.keep();
       rollouts_.tick();
     }
+    running_packages_.tick(table_.snapshot());
     data_ledger_.tick();
     releases_.keep();
     if (node_.leadership.signer().may_sign()) replicas_.keep(needed_packages(table_.snapshot()));
@@ -376,6 +380,7 @@ class DeployFeature final : public Feature {
   PackageAccess packages_;
   DataWatch data_;
   ServiceKeeper keeper_;
+  RunningPackages running_packages_;
   PackageReplicas replicas_;
   DeploymentStore table_;
   DataLedger data_ledger_;
@@ -402,8 +407,8 @@ Result<InstalledDeploy> install_deploy(DeployContext& node, std::function<void(b
   const Result<std::filesystem::path> directory = node.state.directory("packages");
   if (!directory) return fail(directory.error());
   auto feature = std::make_unique<DeployFeature>(node, PackageStore(*directory), std::move(refuse_calls));
-  return InstalledDeploy{feature->interfaces(), feature->changes(), feature->copy_changes(),
-                         feature->reader(), std::move(feature)};
+  return InstalledDeploy{feature->interfaces(), feature->changes(),          feature->copy_changes(),
+                         feature->reader(),     feature->running_packages(), std::move(feature)};
 }
 
 }  // namespace p2p

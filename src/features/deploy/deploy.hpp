@@ -16,6 +16,7 @@ class CopyChanges;
 class DeployedData;
 class DeploymentChanges;
 class DeploymentReader;
+class RunningPackages;
 
 /// The parts of the feature that other features may call.
 struct DeployInterfaces {
@@ -32,6 +33,7 @@ struct InstalledDeploy {
   DeploymentChanges& changes;
   CopyChanges& copy_changes;
   DeploymentReader& reader;
+  RunningPackages& running_packages;
   std::unique_ptr<Feature> feature;
 };
 

@@ -221,9 +221,13 @@ std::shared_ptr<const std::string> NodeState::catalogue_text(std::string_view ha
 
 Value NodeState::with_health(Value services) const {
   add_catalogue_problems(services, connected_.own_catalogue);
-  for (auto& [name, service] : services.make_object())
+  for (auto& [name, service] : services.make_object()) {
     if (Value checked = parts_.health.describe(name); !checked.is_null())
       service.set("health", std::move(checked));
+    const ServiceSlot* const slot = parts_.services.find(name);
+    if (std::string package = slot == nullptr ? "" : running_package(slot->folder); !package.empty())
+      service.set("package", std::move(package));
+  }
   return services;
 }
 

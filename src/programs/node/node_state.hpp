@@ -80,6 +80,14 @@ class NodeState final : public NodeView {
   void connect_deployments(std::function<Value(const NodeRows&)> outlines) {
     deployment_outlines_ = std::move(outlines);
   }
+  /// `package_of` is RunningPackages::of. Call it before the loops run.
+  void connect_packages(std::function<std::string(const std::string&)> package_of) {
+    package_of_ = std::move(package_of);
+  }
+  /// The deployed version that runs from this folder; empty if it was installed by hand.
+  [[nodiscard]] std::string running_package(const std::string& folder) const {
+    return package_of_ ? package_of_(folder) : "";
+  }
   /// Call it once for each loop, with the main loop first, before the loops run.
   void add_loop(const HttpServer& server, const P2PServiceLayer& layer, const LoopPulse& pulse) {
     loops_.push_back({&server, &layer, &pulse});
@@ -175,6 +183,7 @@ class NodeState final : public NodeView {
   const Parts parts_;
   Connected connected_;
   std::function<Value(const NodeRows&)> deployment_outlines_;
+  std::function<std::string(const std::string&)> package_of_;
   const NodeFacts& facts_ = parts_.facts;
   const Clock& clock_ = parts_.loop.clock();
   // without the calls with which nodes watch each other

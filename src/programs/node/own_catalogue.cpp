@@ -225,7 +225,8 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
   if (generation->is_interchangeable()) service.settings += " interchangeable";
   // Not under the name of its folder too, or the service would get each event twice.
   const Value events = details_.events && called == name ? details_.events(name) : Value();
-  service.settings += canonical_json(events);
+  const std::string package = details_.package ? details_.package(name) : std::string();
+  service.settings += canonical_json(events) + package;
   for (const MethodEntry* method : generation->methods())
     if (method->is_public) service.settings += ' ' + std::to_string(details_.timeout_ms(*method));
   if (const auto before = written_.find(called); before != written_.end() &&
@@ -237,6 +238,7 @@ OwnCatalogue::Written OwnCatalogue::write(const std::string& called, const std::
   std::string text = with_events(write_catalogue({std::move(offer)}), events);
   const std::string folder = details_.folder ? details_.folder(name) : std::string();
   if (!folder.empty() && folder != called) text = with_folder(std::move(text), folder);
+  if (!package.empty()) text = with_package(std::move(text), package);
   Result<CatalogueDocumentPtr> document = read_catalogue(text);
   if (document)
     service.document = *std::move(document);

@@ -57,6 +57,7 @@ class OwnCatalogue {
     std::function<bool()> awaits_check = {};
     std::function<std::string(std::string_view service)> folder = {};
     std::function<bool(std::string_view service)> is_moving = {};
+    std::function<std::string(std::string_view service)> package = {};  ///< empty: it was installed by hand
   };
   using CountNodes = std::function<std::size_t()>;
   using Text = std::shared_ptr<const std::string>;

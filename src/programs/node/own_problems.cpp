@@ -84,6 +84,7 @@ Value OwnProblems::document() const {
     if (!service["program"].is_string()) continue;
     ReportedVersion& loaded = report.programs[name];
     loaded.program = service["program"].as_string();
+    loaded.package = string_or_empty(service["package"]);
     if (const Value& version = service["info"]["version"]; version.is_string())
       loaded.version = version.as_string();
   }

@@ -9,9 +9,9 @@
 namespace p2p {
 namespace {
 
-constexpr std::string_view service_columns[] = {"name",     "status", "version",  "methods", "calls",
-                                                "nodes",    "reason", "update",   "step",    "waits_long",
-                                                "versions", "ui",     "failures", "events",  "kind"};
+constexpr std::string_view service_columns[] = {
+    "name",       "status",   "version", "methods",  "calls",  "nodes", "reason",  "update",  "step",
+    "waits_long", "versions", "ui",      "failures", "events", "kind",  "package", "packages"};
 constexpr std::string_view service_fleeting[] = {"calls"};
 constexpr std::string_view service_texts[] = {"name"};
 constexpr ListShape services_shape{"services", "name", service_columns, service_texts, 100, service_fleeting};
@@ -67,7 +67,7 @@ Value service_row(ApiContext& api, const ServiceEntry& service) {
   if (!service.reason.empty()) row.set("reason", service.reason);
   if (service.status == ServiceStatus::failed || service.status == ServiceStatus::error)
     row.set("failures", Value{{api.settings.self.node_id, service.reason}});
-  for (const char* key : {"update", "problem", "step", "waits_long", "ui", "events", "kind"})
+  for (const char* key : {"update", "problem", "step", "waits_long", "ui", "events", "kind", "package"})
     if (const Value& value = described[key]; !value.is_null()) row.set(key, value);
   return row;
 }

@@ -112,6 +112,18 @@ void add_remote_methods(Rows& rows, const CatalogueView& view, const CatalogueQu
 
 namespace {
 
+/// `counts`: the number of nodes that run each package.
+void add_packages(Value& row, const std::map<std::string, std::size_t>& counts) {
+  if (counts.empty()) return;
+  Array all;
+  for (const auto& [package, count] : counts) all.emplace_back(package);
+  std::ranges::sort(all, std::greater(), [&](const Value& package) {
+    return std::pair(counts.at(package.as_string()), package.as_string());
+  });
+  row.set("package", all.front());
+  if (all.size() > 1) row.set("packages", std::move(all));
+}
+
 /// A service may run on some nodes and fail on others.
 void add_remote_failures(Rows& rows, const CatalogueView& view, const CatalogueQuery& query) {
   for (const CatalogueView::Node& node : view.nodes()) {
@@ -143,10 +155,13 @@ void add_remote_services(Rows& rows, const CatalogueView& view, const CatalogueQ
   for (const auto& [name, offers] : view.services()) {
     if (!query.is_chosen(name) || !query.matches(name, ServiceStatus::running)) continue;
     std::set<std::string_view> versions;
+    std::map<std::string, std::size_t> packages;  // the number of nodes for each
     for (const auto& offer : offers) {
       const CatalogueView::Nodes nodes = query.filter_nodes(*offer.nodes);
       if (nodes.empty()) continue;
       versions.insert(offer.definition->version);
+      if (std::string package = offered_package(offer); !package.empty())
+        packages[std::move(package)] += nodes.size();
       if (!has_remote_node(nodes)) continue;
       Value& row = rows.try_emplace(std::string(name), Value()).first->second;
       if (row.is_null())
@@ -165,6 +180,7 @@ void add_remote_services(Rows& rows, const CatalogueView& view, const CatalogueQ
       if (events.size() > 0) row.set("events", std::move(events));
     }
     const auto row = rows.find(name);
+    if (row != rows.end()) add_packages(row->second, packages);
     if (versions.size() < 2 || row == rows.end()) continue;
     Value all = Value::array();
     for (const std::string_view version : versions) all.push_back(version);

@@ -97,7 +97,9 @@ void ClusterProblems::expect_running(const Value& folders, const Value& rows) {
 
 void ClusterProblems::add_version(Versions& versions, const ReportedVersion& version,
                                   const std::string& node) {
-  versions.try_emplace({version.version, version.program}, version).first->second.nodes.push_back(node);
+  ReportedVersion& known = versions.try_emplace({version.version, version.program}, version).first->second;
+  known.nodes.push_back(node);
+  if (known.package != version.package) known.package.clear();  // no package names all of these copies
 }
 
 void ClusterProblems::append_difference(ProblemList& list, Versions versions, const std::string& service) {

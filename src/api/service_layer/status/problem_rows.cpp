@@ -85,6 +85,9 @@ constinit const DocumentType ReportedState::document = document_type<ReportedSta
 constexpr std::array reported_version_fields{
     field<&ReportedVersion::version>("version"),
     field<&ReportedVersion::program>("program", "A hash of the service's files").omit_empty(),
+    field<&ReportedVersion::package>("package",
+                                     "The deployed version, if the service was not installed by hand")
+        .omit_empty(),
     field<&ReportedVersion::nodes>("nodes").omit_empty()};
 constinit const DocumentType ReportedVersion::document =
     document_type<ReportedVersion>(reported_version_fields);

@@ -52,6 +52,7 @@ struct ReportedVersion {
   std::optional<std::string> version{};  ///< a copy that has failed has none
   std::string program{};
   std::vector<std::string> nodes{};
+  std::string package{};  ///< empty: it was installed by hand, or its node runs an earlier release
   static const DocumentType document;
 };
 

@@ -176,16 +176,22 @@ Problem ProblemTexts::text_of_versions(const ProblemRow& row) const {
         return each.version == row.versions.front().version;
       });
   std::string text;
-  for (const ReportedVersion& each : row.versions)
-    text += fmt::format("{}{} on {}", text.empty() ? "" : "; ",
-                        cell_text(only_files_differ ? each.program : each.version.value_or("")),
+  bool has_other_package = false;
+  for (const ReportedVersion& each : row.versions) {
+    has_other_package = has_other_package || each.package != row.versions.front().package;
+    std::string version = only_files_differ ? each.program : each.version.value_or("");
+    // Copies of one package differ if their files were edited, which only the hash of those files shows.
+    const bool is_shared = std::ranges::count(row.versions, each.package, &ReportedVersion::package) > 1;
+    if (!each.package.empty()) version = each.package.substr(0, 7) + (is_shared ? " (" + version + ')' : "");
+    text += fmt::format("{}{} on {}", text.empty() ? "" : "; ", cell_text(version),
                         names_text(escaped_ids(each.nodes), max_names));
+  }
   if (row.service.empty())
     return {"the nodes have different versions of p2p_admin: " + text, "p2p_admin nodes -o wide"};
   const std::string name = cell_text(row.service);
-  return {
-      fmt::format("service {} has different {}: {}", name, only_files_differ ? "files" : "versions", text),
-      "p2p_admin services " + name};
+  return {fmt::format("service {} has different {}: {}", name,
+                      only_files_differ && !has_other_package ? "files" : "versions", text),
+          "p2p_admin services " + name};
 }
 
 /// Without the program's name.

@@ -137,14 +137,16 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const s
     const Author author{by.subject, rfc3339(node_.clock.wall())};
     std::optional<std::vector<std::string>> added;
     Result<DeploymentPage> page = change(
-        request.service, nodes, request.is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
+        request.service, nodes, request.is_dry_run, by,
+        [&](const Deployment* current) -> Result<Deployment> {
           if (auto same = check_unchanged(request.service, current, if_match); !same)
             return fail(same.error());
           Result<Deployment> next = plan_deployment(current, request, nodes, author);
           if (next && by.role != Role::admin && !next->copies) pin_to_planned_nodes(*next);
           if (next) added = widening(current, request, *next, nodes);
           return next;
-        });
+        },
+        request);
     if (page) page->widens_to = std::move(added);
     (*respond)(std::move(page));
   };
@@ -226,7 +228,8 @@ DeploymentChanges::Done DeploymentChanges::checking_variables(Done done) {
 }
 
 Result<DeploymentPage> DeploymentChanges::change(const std::string& service, const FleetNodes& nodes,
-                                                 bool is_dry_run, const Caller& by, const Plan& plan) {
+                                                 bool is_dry_run, const Caller& by, const Plan& plan,
+                                                 const DeploymentRequest& request) {
   if (node_.peers.revocations().is_revoked(by)) return fail(Errc::unauthenticated, "revoked");
   const Result<Deployment> planned = plan(table_.snapshot().find(service));
   if (!planned) return fail(planned.error());
@@ -238,6 +241,7 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
   if (!warnings) return fail(warnings.error());
   const auto page_of = [&](const Deployment& deployment) {
     DeploymentPage page = deployment_page(deployment, nodes);
+    add_recent_deployments(table_.snapshot().find(service), page);
     page.is_dry_run = is_dry_run;
     page.warnings = *warnings;
     if (!is_dry_run) page.rules = (*admitted)->rules;
@@ -268,6 +272,7 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
           by.role == Role::admin ? std::nullopt : std::optional(next->credential.value_or(TokenOrigin()));
     differences = {};
     compare_deployments(current, *next, differences);
+    record_request(current, *next, request.commit, request.is_commit_dirty, node_.clock.wall());
     if (current == nullptr) return table.add(*std::move(next));
     record_reported_data(*current, nodes, *next);
     *current = *std::move(next);

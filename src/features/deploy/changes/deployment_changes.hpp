@@ -47,9 +47,10 @@ class DeploymentChanges {
   [[nodiscard]] Done checking_variables(std::string package, std::vector<std::string> names, Done done);
   /// The same for the page's own package, whose settings it reads first.
   [[nodiscard]] Done checking_variables(Done done);
-  /// Stores what `plan` makes, unless it is a dry run, and returns its page.
+  /// Stores what `plan` makes, unless it is a dry run, and returns its page. `request` has the folder's commit.
   [[nodiscard]] Result<DeploymentPage> change(const std::string& service, const FleetNodes& nodes,
-                                              bool is_dry_run, const Caller& by, const Plan& plan);
+                                              bool is_dry_run, const Caller& by, const Plan& plan,
+                                              const DeploymentRequest& request = {});
   /// Checks that the cluster can run the deployment, and returns the warnings for the user.
   [[nodiscard]] Result<std::vector<std::string>> review(const Deployment& planned, const FleetNodes& nodes,
                                                         bool is_dry_run);

@@ -227,6 +227,14 @@ bool ServiceKeeper::has_installed(const std::string& name) const {
   return std::ranges::count(versions_.installed(), name, &ServiceVersions::Installed::service) > 0;
 }
 
+std::optional<std::string> ServiceKeeper::installed_package(const std::string& name) const {
+  const auto found = services_.find(name);
+  if (found == services_.end()) return "";
+  const Service& service = found->second;
+  if (service.work == Work::installing || service.work == Work::removing) return std::nullopt;
+  return service.installed;
+}
+
 ServiceReport ServiceKeeper::report(const std::string& name) const {
   const Loaded loaded = hooks_.loaded(name);
   const auto found = services_.find(name);

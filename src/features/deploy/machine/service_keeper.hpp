@@ -96,6 +96,8 @@ class ServiceKeeper final : public StoreProblems {
   [[nodiscard]] ServiceReport report(const std::string& service) const;
   /// False for a folder that was put there by hand.
   [[nodiscard]] bool has_installed(const std::string& name) const;
+  /// Empty if no deployment has installed the folder; none while it is being exchanged or removed.
+  [[nodiscard]] std::optional<std::string> installed_package(const std::string& name) const;
   [[nodiscard]] bool is_removing(const std::string& service) const;
   /// For the reports about a service that `keep` has been given.
   void set_release(const std::string& service, std::optional<ReleaseRun> run);

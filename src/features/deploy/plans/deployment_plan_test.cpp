@@ -112,6 +112,27 @@ struct PlannedCluster {
   Instant now{};
 };
 
+TEST(DeploymentPlan, rolls_back_to_a_named_version) {
+  const auto to = [](char version) { return DeploymentRollback{.to = std::string(7, version)}; };
+  PlannedCluster cluster("abc");
+  cluster.run(cluster.plan('1', "a"));
+  cluster.run(cluster.plan('2', "ab"));
+  cluster.run(cluster.plan('3', "abc"));
+  cluster.run(cluster.plan('4', "abc"));
+  EXPECT_EQ(cluster.run(cluster.rollback(to('4'))), "web 4444444 is already deployed");
+  EXPECT_EQ(cluster.run(cluster.rollback(to('9'))), "web 9999999 is not among the versions that are kept");
+  EXPECT_EQ(cluster.run(cluster.canary('5', "a")), "544");
+  EXPECT_EQ(cluster.run(cluster.rollback(to('4'))), "444");
+  EXPECT_EQ(cluster.run(cluster.canary('5', "c")), "445");
+  EXPECT_EQ(cluster.run(cluster.rollback(to('2'))), "22-");
+  EXPECT_THAT(rollback_targets(cluster.current.value()), ElementsAre(std::string(64, '1')));
+  cluster.run(cluster.plan('f', "ab", Value{{"rollback", false}}));
+  EXPECT_EQ(cluster.run(cluster.rollback(to('1'))),
+            "web 1111111 cannot be restored before the unfinished rollout is undone");
+  EXPECT_EQ(cluster.run(cluster.rollback(to('2'))), "22-");
+  EXPECT_EQ(cluster.run(cluster.rollback(to('1'))), "1--");
+}
+
 TEST(DeploymentPlan, remembers_machines_that_were_chosen_by_their_own_tags) {
   const Value by_tag{{"tags", Value::array({"kind=shop"})}};
   const Value by_tag_and_status = Value(by_tag).set("status", Value::array({"alive"}));

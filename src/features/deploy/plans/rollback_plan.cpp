@@ -4,6 +4,10 @@
 #include <tuple>
 #include <utility>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "archive/package.hpp"
 #include "deploy/plans/plan_nodes.hpp"
 #include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollback_steps.hpp"
@@ -46,11 +50,41 @@ Deployment plan_stop(const Deployment& current, const DeploymentRollback& reques
   return next;
 }
 
-Result<void> restore_previous_release(const Deployment& current, Deployment& next, const FleetNodes& fleet) {
+bool is_unfinished_rollout(const Deployment& current) {
+  return current.is_rolling() || current.rollout.status == RolloutStatus::failed;
+}
+
+/// The whole hash of the version that begins with `to`.
+Result<std::string> find_rollback_target(const Deployment& current, const std::string& to) {
+  std::vector<std::string> found, names;
+  for (const std::string& package : rollback_targets(current)) {
+    if (package.starts_with(to)) found.push_back(package);
+    names.emplace_back(short_hash(package));
+  }
+  if (found.size() == 1) return found.front();
+  if (!found.empty())
+    return fail(Errc::conflict,
+                fmt::format("to (--to): several versions begin with {}; give more digits", to));
+  const char* why = "is not among the versions that are kept";
+  if (is_unfinished_rollout(current))
+    why = "cannot be restored before the unfinished rollout is undone";
+  else if (current.package.starts_with(to))
+    why = "is already deployed";
+  return fail(Error(Errc::conflict, fmt::format("{} {} {}", current.service, short_hash(to), why))
+                  .with("hint", names.empty() ? "p2p_admin deploy ls " + current.service
+                                              : fmt::format("it can return to {}", fmt::join(names, ", "))));
+}
+
+/// `target`: a package of `history`, or empty for its first release.
+Result<void> restore_previous_release(const Deployment& current, const std::string& target, Deployment& next,
+                                      const FleetNodes& fleet) {
   if (current.history.empty())
     return fail(Error(Errc::conflict, "no previous version of " + current.service + " is known")
                     .with("hint", "p2p_admin deploy rm " + current.service + " removes it from all nodes"));
-  const Deployment::Release& previous = current.history.front();
+  const auto chosen = target.empty()
+                          ? current.history.begin()
+                          : std::ranges::find(current.history, target, &Deployment::Release::package);
+  const Deployment::Release& previous = *chosen;
   next.package = previous.package;
   next.select = previous.select;
   next.by_labels = previous.by_labels;
@@ -59,7 +93,7 @@ Result<void> restore_previous_release(const Deployment& current, Deployment& nex
   if (next.copies && current.is_exclusive()) next.copies->set_failover(current.failover().setting);
   if (auto held = next.copies ? choose_holders(&current, next, fleet) : NodesInPlan(); !held)
     return fail(held.error());
-  next.history.erase(next.history.begin());
+  next.history.assign(chosen + 1, current.history.end());
   // --replace was given for the nodes of the current selection.
   next.replace = current.replace && selector_value(next.select) == selector_value(current.select);
   return {};
@@ -84,20 +118,37 @@ std::size_t tolerated_failures(const Deployment& next, const NodesInPlan& chosen
 
 }  // namespace
 
+std::vector<std::string> rollback_targets(const Deployment& current) {
+  if (current.rollout.is_rolling_back) return {};
+  if (is_unfinished_rollout(current)) {
+    if (!current.before || current.before->package.empty()) return {};
+    return {current.before->package};
+  }
+  std::vector<std::string> packages = current.previous();
+  if (!current.canaries.empty() && !current.package.empty())
+    packages.insert(packages.begin(), current.package);
+  return packages;
+}
+
 Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author,
                                  const DeploymentRollback& request) {
   if (current.rollout.is_rolling_back)
     return fail(Errc::conflict, current.service + " is already being rolled back");
+  const Result<std::string> target =
+      request.to.empty() ? Result<std::string>("") : find_rollback_target(current, request.to);
+  if (!target) return fail(target.error());
   const bool has_stopped = current.rollout.status == RolloutStatus::failed;
-  const bool is_resumed = has_stopped && current.rollout.is_rollback && request.max_failures;
+  const bool is_resumed =
+      has_stopped && current.rollout.is_rollback && request.max_failures && target->empty();
   if (current.is_rolling() || (has_stopped && !is_resumed)) return plan_stop(current, request, fleet, author);
-  const Deployment::Canaries& canaries =
-      is_resumed && current.before ? current.before->canaries : current.canaries;
+  Deployment::Canaries canaries = is_resumed && current.before ? current.before->canaries : current.canaries;
+  if (!target->empty() && *target != current.package)
+    canaries.clear();  // all nodes return, and not only these
   Deployment next = current;
   next.canaries.clear();
   next.replace_on.clear();
   if (canaries.empty() && !is_resumed)
-    if (auto restored = restore_previous_release(current, next, fleet); !restored)
+    if (auto restored = restore_previous_release(current, *target, next, fleet); !restored)
       return fail(restored.error());
   next.by = author.by;
   next.at = author.at;

@@ -9,8 +9,12 @@
 namespace p2p {
 
 /// Undoes an unfinished rollout if there is one, else the canaries, else the last deployment with its selection. With
-/// `max_failures`, a rollback that has stopped is resumed instead of being undone.
+/// `max_failures`, a rollback that has stopped is resumed instead of being undone. With `to`, it returns to the last
+/// deployment of that version, and forgets those in between as repeated rollbacks would.
 [[nodiscard]] Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet,
                                                const Author& author, const DeploymentRollback& request = {});
+
+/// The packages that a rollback accepts as `to`.
+[[nodiscard]] std::vector<std::string> rollback_targets(const Deployment& current);
 
 }  // namespace p2p

@@ -10,6 +10,7 @@
 #include "deploy/data/data_warnings.hpp"
 #include "deploy/placement/placement.hpp"
 #include "deploy/plans/program_plan.hpp"
+#include "deploy/plans/rollback_plan.hpp"
 #include "deploy/releases/release_watch.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/table/deployment_definition.hpp"
@@ -247,6 +248,18 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
           .proxy_problems = proxy_problems(deployment, fleet),
           .definition = deployment_definition(deployment),
           .digest = deployment.package.empty() ? "" : deployment_digest(&deployment)};
+}
+
+void add_recent_deployments(const Deployment* deployment, DeploymentPage& page) {
+  page.recent.emplace();
+  if (deployment == nullptr) return;
+  std::vector<RecentDeployment> entries = recent_deployments(*deployment);
+  const std::vector<std::string> targets = rollback_targets(*deployment);
+  for (RecentDeployment& entry : entries)
+    entry.can_roll_back_to =
+        entry.kind != RecentDeployment::Kind::remove && std::ranges::count(targets, entry.package) > 0;
+  page.recent = std::move(entries);
+  page.is_recent_cut = deployment->is_recent_cut;
 }
 
 void keep_unsettled_nodes(DeploymentPage& page) {

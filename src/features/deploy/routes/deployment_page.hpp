@@ -15,6 +15,9 @@ namespace p2p {
 [[nodiscard]] DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& fleet,
                                              const std::string& stalled = {});
 
+/// Adds `recent`. `deployment` may be null.
+void add_recent_deployments(const Deployment* deployment, DeploymentPage& page);
+
 /// Leaves only the live nodes that are not ready with the files that they should have, and those that are off and may
 /// have a copy to remove.
 void keep_unsettled_nodes(DeploymentPage& page);

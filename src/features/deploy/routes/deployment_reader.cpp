@@ -79,7 +79,9 @@ void DeploymentReader::read_known(const std::string& service, Done done) {
       return done(fail(readable.error()));
     const Deployment* const deployment = table_.snapshot().find(service);
     if (deployment == nullptr) return done(fail(no_deployment(service)));
-    done(deployment_page(*deployment, fleet_.nodes(), table_.stalled()));
+    DeploymentPage page = deployment_page(*deployment, fleet_.nodes(), table_.stalled());
+    add_recent_deployments(deployment, page);
+    done(std::move(page));
   };
   if (table_.snapshot().find(service) == nullptr) return respond();
   const auto max_age = rollouts_.is_followed_closely(service) ? std::chrono::milliseconds() : page_age;

@@ -13,6 +13,22 @@ namespace p2p {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+bool is_lowercase_hex(std::string_view text) {
+  return text.find_first_not_of("0123456789abcdef") == text.npos;
+}
+
+bool is_start_of_package_hash(std::string_view text) {
+  return text.size() >= 7 && text.size() <= 64 && is_lowercase_hex(text);
+}
+
+}  // namespace
+
+bool is_commit_hash(std::string_view text) {
+  return (text.size() == 40 || text.size() == 64) && is_lowercase_hex(text);
+}
+
 constexpr std::array deployment_request_fields{
     field<&DeploymentRequest::service>("service", "The name under which the service is installed")
         .required()
@@ -94,6 +110,14 @@ constexpr std::array deployment_request_fields{
         "The package has `stateful = true`. A coordinator that would ignore that "
         "setting refuses this member")
         .omit_empty(),
+    field<&DeploymentRequest::commit>(
+        "commit",
+        "The git commit of the folder, for `recent`. Send it only if the response to a dry run has that "
+        "member, because earlier releases refuse it")
+        .matching(&is_commit_hash, "40 or 64 lowercase hexadecimal digits")
+        .omit_empty(),
+    field<&DeploymentRequest::is_commit_dirty>("commit_is_dirty", "The folder has uncommitted changes")
+        .omit_empty(),
     field<&DeploymentRequest::is_dry_run>("dry_run",
                                           "Return the deployment that would result, and change nothing")};
 constinit const DocumentType DeploymentRequest::document = document_type<DeploymentRequest>(
@@ -115,6 +139,13 @@ constexpr std::array deployment_rollback_fields{
     field<&DeploymentRollback::max_failures>("max_failures",
                                              "Stop when more than this many nodes have failed; default 0. "
                                              "With it, a rollback that has stopped is resumed")
+        .omit_empty(),
+    field<&DeploymentRollback::to>("to",
+                                   "The kept version to return to: its package, or at least the first 7 "
+                                   "digits. Default: the previous deployment")
+        .matching(&is_start_of_package_hash,
+                  "a version as `deploy ls NAME` prints it: 7 to 64 lowercase hexadecimal digits")
+        .flag("--to")
         .omit_empty()};
 constinit const DocumentType DeploymentRollback::document = document_type<DeploymentRollback>(
     deployment_rollback_fields, {.rules = {.invalid_value = Errc::invalid_request,
@@ -131,6 +162,8 @@ Result<WantedCopies> MemberCodec<WantedCopies>::read(const Value& given) {
 Result<void> DeploymentRequest::validate() const {
   if (service == "system")
     return fail(Errc::invalid_params, "service: 'system' is the built-in service; choose another name");
+  if (is_commit_dirty && commit.empty())
+    return fail(Errc::invalid_params, "commit_is_dirty: requires commit");
   if (keeps_selection && (is_canary || !select.empty()))
     return fail(
         Errc::invalid_params,

@@ -24,6 +24,9 @@ struct MemberCodec<WantedCopies> {
   static constexpr const char* schema = R"({"type": ["integer", "string"]})";
 };
 
+/// Of git, with SHA-1 or SHA-256.
+[[nodiscard]] bool is_commit_hash(std::string_view text);
+
 struct DeploymentRequest {
   std::string service{}, package{};
   NodeSelector select{};
@@ -39,6 +42,8 @@ struct DeploymentRequest {
   std::string file{};  ///< the file that was packed as service.toml
   bool is_whole = false, is_stateful = false;
   std::vector<std::string> where{};  ///< the conditions from which `select.among` was made
+  std::string commit{};
+  bool is_commit_dirty = false;
 
   [[nodiscard]] Result<void> validate() const;
   [[nodiscard]] std::string audit_object() const { return service + '@' + package; }
@@ -48,6 +53,7 @@ struct DeploymentRequest {
 struct DeploymentRollback {
   bool is_dry_run = false;
   std::optional<Batch> batch{}, max_failures{};
+  std::string to{};  ///< a package, or its beginning
   static const DocumentType document;
 };
 

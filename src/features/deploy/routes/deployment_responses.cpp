@@ -124,6 +124,13 @@ constexpr std::array deployment_page_fields{
           "select": {"type": "object", "additionalProperties": {"type": "array", "items": {"type": "string"}}}}})"),
     field<&DeploymentPage::digest>("digest", "Of the definition and the canaries, for `if_match`")
         .omit_empty(),
+    field<&DeploymentPage::recent>("recent",
+                                   "The last 20 deployments, newest first. Absent in the list of all "
+                                   "deployments. A dry run is not among them")
+        .omit_empty(),
+    field<&DeploymentPage::is_recent_cut>("recent_is_cut",
+                                          "Older entries of `recent` were dropped for lack of room")
+        .omit_empty(),
     field<&DeploymentPage::is_dry_run>("dry_run", "Only in the response to a dry run").omit_empty(),
     field<&DeploymentPage::warnings>("warnings", "Only in the response to a change or a dry run")
         .omit_empty(),

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "deploy/routes/deployment_request.hpp"
-#include "deploy/table/deployment.hpp"
+#include "deploy/table/recent_deployments.hpp"
 #include "model/differences.hpp"
 #include "model/fact_remarks.hpp"
 
@@ -68,6 +68,8 @@ struct DeploymentPage {
   std::vector<std::string> proxy_problems{};
   Value definition{};
   std::string digest{};
+  std::optional<std::vector<RecentDeployment>> recent{};  ///< not in a list
+  bool is_recent_cut = false;
   // Only in the response to a change.
   bool is_dry_run = false;
   std::optional<std::vector<std::string>> warnings{}, widens_to{};

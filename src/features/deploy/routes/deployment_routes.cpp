@@ -160,7 +160,8 @@ void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, Deplo
                    .summary = "Roll back a service's last deployment",
                    .description = "If a rollout is unfinished, it is undone. Otherwise, if there are canary "
                                   "deployments, they are undone. Otherwise, the previous version and node "
-                                  "selection are restored. The nodes return in batches. "
+                                  "selection are restored, or those of the version `to`. "
+                                  "The nodes return in batches. "
                                   "With the body `{\"dry_run\": true}` the response shows what would be "
                                   "rolled back, and nothing is changed.",
                    .parameters = {{"service", "deployed_service"}},

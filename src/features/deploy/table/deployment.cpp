@@ -10,6 +10,7 @@
 #include "base/json/json.hpp"
 #include "deploy/data/data_record.hpp"
 #include "deploy/plans/stateful_plan.hpp"
+#include "deploy/table/recent_deployments.hpp"
 
 namespace p2p {
 namespace {
@@ -31,7 +32,8 @@ void add_package_hashes(const Value& value, std::vector<std::string>& hashes) {
 std::string content_of_deployment(const Value& row) {
   Object content = row.as_object();
   std::erase_if(content, [](const auto& member) {
-    return member.first == "epochs" || member.first.starts_with("data_");
+    return member.first == "epochs" || member.first.starts_with("data_") ||
+           member.first.starts_with("recent");
   });
   return json::dump(Value(std::move(content)));
 }
@@ -257,6 +259,7 @@ std::vector<TableRows> DeploymentTable::rows() {
 ///  3. web-1 gets a new epoch above 200, so it counts as the later placement.
 void DeploymentTable::reconcile(const DeploymentTable& replica) {
   last_epoch = std::max(last_epoch, replica.last_epoch);
+  merge_recent_deployments(replica, *this);
   for (Deployment& deployment : deployments) {
     const Deployment* const other = replica.find(deployment.service);
     if (other == nullptr) continue;

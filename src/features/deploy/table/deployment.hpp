@@ -174,7 +174,9 @@ struct Deployment {
   std::vector<std::string> data_left_on{};  ///< those of them whose copy was replaced by one on another node
   /// The nodes from which an administrator has moved a stateful copy. Their data is outdated, so they get no copy.
   std::vector<std::string> moved_from{};
-  std::uint64_t last_move = 0;  ///< when `moved_from` was last changed, in milliseconds; it only grows
+  std::uint64_t last_move = 0;        ///< when `moved_from` was last changed, in milliseconds; it only grows
+  std::vector<std::string> recent{};  ///< see recent_deployments.hpp
+  bool is_recent_cut = false;         ///< it has lost entries for lack of room
   UnknownMembers unknown{};
   static const DocumentType document;
 

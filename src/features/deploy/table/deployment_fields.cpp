@@ -152,6 +152,8 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::data_left_on>("data_left_on").omit_empty(),
     field<&Deployment::moved_from>("moved_from").omit_empty(),
     field<&Deployment::last_move>("last_move").omit_empty(),
+    field<&Deployment::recent>("recent").omit_empty(),
+    field<&Deployment::is_recent_cut>("recent_is_cut").omit_empty(),
     field<&Deployment::rollout>("rollout").required(),
     field<&Deployment::credential>("credential")
         .omit_empty()

@@ -13,6 +13,7 @@
 #include "deploy/data/data_record.hpp"
 #include "deploy/reports/node_reports.hpp"
 #include "deploy/table/kept_options.hpp"
+#include "deploy/table/recent_deployments.hpp"
 #include "fleet/format_permit.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/generation.hpp"
@@ -129,6 +130,7 @@ DeploymentStore::Edit DeploymentStore::with_epochs(Edit edit) {
       if (const Deployment* const earlier =
               deployment.data_nodes.empty() ? nullptr : before.find(deployment.service))
         note_data_left(*earlier, deployment);
+    if (edited) record_outcomes(before, store_.document().size(), table, node_.clock.wall());
     return edited;
   };
 }

@@ -70,7 +70,8 @@ class DeploymentStore {
  private:
   void share_table();
   void table_changed();
-  /// Extends `edit`, so that it also assigns epochs to new placements and keeps failover times that it shortens.
+  /// Extends `edit`, so that it also assigns epochs to new placements, keeps failover times that it shortens, and records
+  /// the outcomes of rollouts.
   [[nodiscard]] Edit with_epochs(Edit edit);
   /// Returns whether the table has an earlier failover time that it no longer needs.
   bool watch_failovers();

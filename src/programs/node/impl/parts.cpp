@@ -282,6 +282,10 @@ void P2PAdminSystem::Parts::make_catalogue() {
     const ServiceSlot* slot = services->find(service);
     return slot == nullptr ? std::string() : slot->folder;
   };
+  details.package = [this](std::string_view service) {
+    const ServiceSlot* slot = services->find(service);
+    return slot == nullptr ? std::string() : node->running_package(slot->folder);
+  };
   details.is_moving = [this](std::string_view service) {
     return router && router->is_moving({}, service) && router->moving().is_planned(service);
   };

@@ -4,6 +4,7 @@
 #include "control/control.hpp"
 #include "data_archive/data_archive_feature.hpp"
 #include "deploy/deploy.hpp"
+#include "deploy/machine/running_packages.hpp"
 #include "deploy/routes/deployment_reader.hpp"
 #include "endpoints/endpoints_feature.hpp"
 #include "events/events_feature.hpp"
@@ -77,6 +78,8 @@ Result<void> P2PAdminSystem::Parts::install_features() {
     Result<InstalledDeploy> made = install_deploy(wiring->for_deploy, refuse);
     if (!made) return fail(std::move(made.error()));
     node->connect_deployments(std::bind_front(&DeploymentReader::outlines, &made->reader));
+    node->connect_packages(std::bind_front(&RunningPackages::of, &made->running_packages));
+    made->running_packages.on_change([this] { own_catalogue->schedule_update(); });
     connections.emplace_back([this, provided = made->provided] {
       wiring->placements.connect(provided.placements);
       wiring->maintenance.connect(provided.maintenance);

@@ -8,6 +8,7 @@
 #include "cli/commands/apply/deployment_steps.hpp"
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/commands/apply/file_section.hpp"
+#include "cli/commands/deploy/folder_commit.hpp"
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
@@ -168,12 +169,21 @@ class DeploymentsSection final : public FileSection {
     if (package->hash != entry->request.package)
       return fail(Errc::conflict, entry->folder.string() + " has changed since the plan was made");
     NodeSession& session = connection.session;
+    if (writer_accepts_commit(step, session.client())) {
+      Value& body = bodies_[entry->request.service] = step.body;
+      add_folder_commit(connection.cli, entry->folder, package->left_out, body);
+    }
     Result<void> uploaded = upload_package(connection.cli, session.client(), *package);
     const bool is_large = std::ranges::count(entry->request.settings, large_package_setting) > 0;
     if (!session.deadline())
       session.client().set_timeout(is_large ? std::chrono::milliseconds(longest_package_check)
                                             : session.timeout());
     return uploaded;
+  }
+
+  [[nodiscard]] Value request_body(const ApplyStep& step) const override {
+    const auto found = bodies_.find(string_or_empty(step.body["service"]));
+    return found == bodies_.end() ? step.body : found->second;
   }
 
   [[nodiscard]] Result<void> finish(const ApplyStep& step, const Value& response,
@@ -209,6 +219,13 @@ class DeploymentsSection final : public FileSection {
     const auto found = std::ranges::find_if(
         entries_, [&](const DeploymentEntry& entry) { return entry.request.service == service; });
     return found == entries_.end() ? nullptr : &*found;
+  }
+
+  /// A step without a preview, such as a repair, needs a dry run of its own.
+  [[nodiscard]] bool writer_accepts_commit(const ApplyStep& step, P2PClient& client) const {
+    for (const auto& [service, preview] : known_.previews)
+      if (preview) return accepts_commit(*preview);
+    return accepts_commit(client.post(step.path, Value(step.body).set("dry_run", true)).value_or(Value()));
   }
 
   /// Copies follow labels a moment later, so a comparison right after a change would see those that are about to stop.
@@ -300,6 +317,7 @@ class DeploymentsSection final : public FileSection {
   std::vector<DeploymentEntry> entries_;
   bool is_in_file_ = false;
   KnownDeployments known_;
+  std::map<std::string, Value> bodies_;  // by service: those of prepared steps, with their commits
 };
 
 }  // namespace

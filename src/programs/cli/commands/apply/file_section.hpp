@@ -63,6 +63,8 @@ class FileSection {
                                              const ApplyConnection& /*connection*/) {
     return {};
   }
+  /// The body of that request, which may have more than the plan has compared.
+  [[nodiscard]] virtual Value request_body(const ApplyStep& step) const { return step.body; }
   /// After it: waits until the change has taken effect. An error stops the run. It may add the machines that lack the change,
   /// and warnings, to `outcome`. Those in the response's `unreachable` and `warnings` are added anyway. For a batch it
   /// is called once, with the first step.

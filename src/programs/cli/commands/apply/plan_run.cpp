@@ -19,7 +19,7 @@ namespace p2p {
 namespace {
 
 Result<Value> send_step(const ApplyStep& step, const std::string& target, P2PClient& client) {
-  return step.body.is_null() ? client.remove(target) : client.post(target, step.body);
+  return step.body.is_null() ? client.remove(target) : client.post(target, step.section->request_body(step));
 }
 
 void add_step_warnings(const std::string& title, const Value& response, std::vector<std::string>& warnings) {

@@ -160,6 +160,7 @@ Result<int> show_with_copies(const Invocation& args, CliContext& cli, P2PClient&
     if (details->find("calls") != nullptr) details->set("calls", (*copies)["calls"]);
     if (!(*details)["confinement"]["account"].is_null()) details->set("isolation", "account");
     std::erase_if(details->make_object(), [](const Member& member) { return member.first == "confinement"; });
+    name_details_by_package(*details);
     cli.terminal.out(details_text(with_whole_logs(*details, client), cli.clock.wall(), cli.terminal) + '\n');
   } else if ((*copies)["copies"].size() == 0 || details.error().code() != Errc::service_not_found) {
     if (const std::string silent = unreported_nodes_text((*copies)["nodes"]); !silent.empty())

@@ -11,7 +11,8 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/commands/deploy/deployment_lines.hpp"
-#include "cli/commands/deploy/deployment_marks.hpp"
+#include "cli/commands/deploy/deployment_list.hpp"
+#include "cli/commands/deploy/folder_commit.hpp"
 #include "cli/commands/deploy/package_upload.hpp"
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/connection/node_selection.hpp"
@@ -19,7 +20,6 @@
 #include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
-#include "cli/output/one_row.hpp"
 #include "client/p2p_client.hpp"
 #include "client/response_error.hpp"
 #include "deploy/plans/new_settings.hpp"
@@ -370,7 +370,7 @@ void add_package_warnings(const LocalPackage& package, Value& plan) {
 }
 
 Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
-                           const LocalPackage& package, Value body) {
+                           const std::filesystem::path& folder, const LocalPackage& package, Value body) {
   P2PClient& client = session.client();
   // A token that may deploy need not be allowed to list the nodes.
   if (auto checked = check_selection(args, cli, session);
@@ -392,6 +392,8 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   if (!risk) return fail(risk.error());
   *risk += warn_of_widening(cli, *plan);
   if (args.has("dry-run")) return 0;
+  // Before the question and the upload, during which the user may continue to work in the folder.
+  if (accepts_commit(*plan)) add_folder_commit(cli, folder, package.left_out, body);
   if (auto agreed = confirm_plan(args, cli, session, "deploy " + cell_text(body["service"]), *plan, *risk);
       !agreed)
     return fail(agreed.error());
@@ -403,23 +405,6 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   if (!begun) return fail(begun.error());
   return watch_or_leave(args, cli, session, *begun, std::move(lines));
 }
-
-// ---------------------------------------------------------------- deploy ls
-
-constexpr Column deployment_columns[] = {{.title = "SERVICE", .member = "service", .min_width = 12},
-                                         {.title = "VERSION", .member = "version"},
-                                         {.title = "RUNS ON", .member = "runs_on"},
-                                         {.title = "ROLLOUT", .member = "state", .cell = Cell::state},
-                                         {.title = "BY", .member = "by", .min_width = 8},
-                                         {.title = "SINCE", .member = "at", .cell = Cell::ago},
-                                         {.title = "BEFORE", .member = "before", .wide = true}};
-
-std::string count_deployments(const Value& document) {
-  return quantity(document["deployments"].size(), "deployment");
-}
-
-const ListLayout deployment_list{"deployments",      "deploy ls", deployment_columns,
-                                 &count_deployments, nullptr,     false};
 
 Result<int> deploy_service(const Invocation& args, CliContext& cli) {
   const Result<std::filesystem::path> folder = folder_of(args.text("FOLDER"));
@@ -440,38 +425,14 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
       cli.terminal.err("warning: " + warning + '\n');
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli, false);
   if (!session) return fail(session.error());
-  Result<int> end = deploy_package(args, cli, **session, *package, *std::move(body));
+  Result<int> end = deploy_package(args, cli, **session, *folder, *package, *std::move(body));
   if (end || end.error().detail()["reason"] != Value("no_match")) return end;
   if (args.has("allow-empty")) return 0;
   (void)print_error(cli.terminal, cli.output, end.error());
   return exit_nothing_matched;
 }
 
-Result<int> list_deployments(const Invocation& args, CliContext& cli, NodeSession& session) {
-  const Result<Value> document = session.client().get("/deployments");
-  if (!document) return fail(document.error());
-  if (const Value& skipped = (*document)["skipped"]; skipped.is_object())
-    for (const auto& [service, why] : skipped.as_object())
-      cli.terminal.err(fmt::format("{}: this node cannot read its deployment: {}\n",
-                                   cell_text(Value(service)), cell_text(why)));
-  if (args.has("NAME") && cli.output != OutputFormat::csv)
-    return show_row(cli, deployment_list, *document, "deployment", args.text("NAME"));
-  if (is_machine_readable(cli.output)) {
-    print_list(cli, deployment_list, *document);
-    return 0;
-  }
-  Value rows = Value::array();
-  std::string notes;  // below the table, which would cut them to the width of the terminal
-  for (const Value& deployment : (*document)["deployments"].as_array()) {
-    rows.push_back(deployment_list_row(deployment));
-    notes += deployment_notes(deployment);
-  }
-  const Value list{{"deployments", std::move(rows)}};
-  if (args.has("NAME")) return show_row(cli, deployment_list, list, "deployment", args.text("NAME"));
-  print_list(cli, deployment_list, list);
-  cli.output == OutputFormat::csv ? cli.terminal.err(notes) : cli.terminal.out(notes);
-  return 0;
-}
+// ---------------------------------------------------------------- deploy watch, rollback and rm
 
 Result<int> watch_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
   P2PClient& client = session.client();
@@ -498,7 +459,12 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
   Value body = Value::object();
   if (args.has("batch")) body.set("batch", parse_amount(args.text("batch")));
   if (args.has("max-failures")) body.set("max_failures", parse_amount(args.text("max-failures")));
+  if (args.has("to")) body.set("to", args.text("to"));
   Result<Value> plan = client.post(target, Value(body).set("dry_run", true));
+  if (!plan && args.has("to") &&
+      (plan.error().message().starts_with("to: unknown field") ||
+       is_refused_as_unknown(client, plan.error(), rollback_batch_level)))
+    return fail(too_old_for("--to"));
   if (!plan && body.size() > 0 && is_refused_as_unknown(client, plan.error(), rollback_batch_level))
     return fail(too_old_for(args.has("batch") ? "--batch" : "--max-failures"));
   if (!plan && is_refused_as_unknown(client, plan.error())) {
@@ -577,10 +543,10 @@ Command deploy_command() {
                    .purpose = "list deployments with their desired and running versions",
                    .run = &connected<list_deployments>,
                    .arguments = {{.name = "NAME",
-                                  .purpose = "show the details of this service's deployment",
+                                  .purpose = "show this service's details and its last 20 deployments",
                                   .value_kind = ValueKind::service}},
                    .option_sets = request_options,
-                   .examples = {"p2p_admin deploy ls"},
+                   .examples = {"p2p_admin deploy ls", "p2p_admin deploy ls web_check"},
                    .any_node = true,
                    .prints_list = true};
   const Command watch{
@@ -599,14 +565,16 @@ Command deploy_command() {
       .purpose = "undo the last deployment of a service",
       .run = &connected<roll_back_deployment, false>,
       .arguments = {deployed_service},
-      .options = {{"--batch", "N|N%", "roll back this many nodes at a time"},
+      .options = {{"--to", "VERSION", "return to this kept version instead of the previous one"},
+                  {"--batch", "N|N%", "roll back this many nodes at a time"},
                   {"--max-failures", "N|N%",
                    "stop when more than N nodes have failed; also resumes a rollback that has stopped", "0"},
                   detach_option,
                   plan_only_option,
                   require_all_option},
       .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin deploy rollback web_check", "p2p_admin deploy rollback web_check --batch 1"},
+      .examples = {"p2p_admin deploy rollback web_check", "p2p_admin deploy rollback web_check --batch 1",
+                   "p2p_admin deploy rollback web_check --to 2b90d14"},
       .description =
           "If the service was deployed to some nodes with --canary, only those canary deployments are "
           "undone. Otherwise, the previous version and the previous selection of nodes are restored.\n"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <span>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -44,6 +45,27 @@ constexpr Column service_copy_columns[] = {
 
 std::span<const Value> listed_items(const Value& list) {
   return list.is_array() ? std::span<const Value>(list.as_array()) : std::span<const Value>();
+}
+
+/// "7f3a91c", or "7f3a91c, 2b90d14" if the nodes of a row differ.
+std::string deployed_versions(const Value& row) {
+  std::vector<std::string> versions;
+  for (const Value& package : listed_items(row["packages"]))
+    versions.push_back(string_or_empty(package).substr(0, 7));
+  if (versions.empty()) versions.push_back(string_or_empty(row["package"]).substr(0, 7));
+  return fmt::format("{}", fmt::join(versions, ", "));
+}
+
+/// A deployed copy is named as `deploy` names it. Its declared version and the hash of its code would be two more names.
+void name_copies_by_package(Array& copies) {
+  const auto is_deployed = [](const Value& copy) { return copy["package"].is_string(); };
+  if (std::ranges::none_of(copies, is_deployed)) return;
+  for (Value& copy : copies) {
+    if (is_deployed(copy))
+      copy.set("version", deployed_versions(copy)).set("program", nullptr);
+    else if (std::as_const(copy)["status"] == Value("unknown"))
+      copy.set("version", nullptr);
+  }
 }
 
 std::string health_word(const Value& health) {
@@ -155,6 +177,7 @@ void add_service_totals(Value& list, const Result<Value>& totals, bool is_sorted
   for (std::size_t at = 0; at < rows.size(); ++at) {
     places[string_or_empty(rows[at]["name"])] = at;
     rows[at].set("total", rows[at]["nodes"].size());
+    if (std::as_const(rows[at])["package"].is_string()) rows[at].set("version", deployed_versions(rows[at]));
   }
   if (totals) {
     for (const Value& sum : listed_items((*totals)["services"])) {
@@ -180,10 +203,29 @@ void add_service_totals(Value& list, const Result<Value>& totals, bool is_sorted
   list.set("services", Value(std::move(rows)));
 }
 
+void name_details_by_package(Value& details) {
+  const Value given = details;
+  if (!given["package"].is_string()) return;
+  std::erase_if(details.make_object(), [](const Member& member) {
+    return member.first == "program" || member.first == "versions" || member.first.starts_with("package");
+  });
+  details.set("version", deployed_versions(given));
+  if (!given["info"].is_object()) return;
+  Value info = given["info"];
+  for (Member& member : info.make_object())
+    if (member.first == "version") member.first = "declared_version";
+  // A program declares nothing, and has the default.
+  if (given["kind"] == Value("program"))
+    std::erase_if(info.make_object(),
+                  [](const Member& member) { return member.first == "declared_version"; });
+  details.set("info", std::move(info));
+}
+
 std::string service_copies_text(Value service, const TableStyle& style) {
   Value copies = Value::array();
   for (Value copy : listed_items(service["copies"]))
     if (copy.is_object()) copies.push_back(std::move(copy.set("health_text", health_word(copy["health"]))));
+  name_copies_by_package(copies.make_array());
   service.set("copies", copies);
   std::string text = copy_accounts_text(service) + copy_logs_text(service, *style.terminal);
   const std::vector<std::string> lines =

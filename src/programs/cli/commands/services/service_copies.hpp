@@ -21,4 +21,7 @@ void add_service_totals(Value& list, const Result<Value>& totals, bool is_sorted
 /// A line, preceded by a line feed, for each reason why the `nodes` of such a response have not reported everything.
 [[nodiscard]] std::string unreported_nodes_text(const Value& accounts);
 
+/// For the details of a deployed service in a table: makes `version` the hash that `deploy` prints.
+void name_details_by_package(Value& details);
+
 }  // namespace p2p
