@@ -1,4 +1,4 @@
-"""web/dist is what web/src gives, compiles without a type error, and stays small."""
+"""web/dist is what web/src gives, compiles without a type error, passes its unit tests, and stays small."""
 
 import gzip
 import pathlib
@@ -11,14 +11,18 @@ from testbed import npm_packages
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 WEB = ROOT / "web"
-MOST_BYTES = 240 * 1024   # of all files together, as they are sent
+# Of all files together, as they are sent. Raise it only with a reason. The scripts, styles and licences have 270 KiB: 240 before
+# the icons, the overview's picture and the application's page. The typeface has 70 KiB, of which an English page loads 48; without
+# it, the type scale and the widths of tables would differ on every system.
+MOST_BYTES = 340 * 1024
 
 
 class Bundle(unittest.TestCase):
     def setUp(self):
         self.place = npm_packages.install(WEB)
-        shutil.rmtree(self.place / "src", ignore_errors=True)
-        shutil.copytree(WEB / "src", self.place / "src")
+        for folder in ("src", "test"):
+            shutil.rmtree(self.place / folder, ignore_errors=True)
+            shutil.copytree(WEB / folder, self.place / folder)
 
     def run_there(self, *words):
         done = subprocess.run(words, cwd=self.place, capture_output=True, text=True, timeout=300, check=False)
@@ -34,6 +38,9 @@ class Bundle(unittest.TestCase):
 
     def test_types_fit(self):
         self.run_there("node_modules/.bin/tsc", "--noEmit")
+
+    def test_its_unit_tests_pass(self) -> None:
+        self.run_there("npm", "test")
 
     def test_it_is_small(self):
         size = sum(len(gzip.compress(file.read_bytes(), 9)) for file in (WEB / "dist").iterdir())

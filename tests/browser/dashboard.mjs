@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { base, browser, close, faultsOf, open, row, testLooks } from './page.mjs';
+import { base, browser, close, faultsOf, open, row, testLooks, tile } from './page.mjs';
 
 const { P2P_NODE: node, P2P_WORKER: worker, P2P_WORKER_PID: workerPid, P2P_SERVICES: services } = process.env;
 
@@ -12,7 +12,8 @@ test('a browser is sent to the page, which shows all nodes and that there are no
   const page = await open('');
   await page.goto(`${base}/`);
   assert.match(page.url(), /\/ui\/$/);
-  for (const name of [node, worker]) await row(page, name).getByText('alive').waitFor();
+  for (const name of [node, worker]) await tile(page, name).getByText('alive').waitFor();
+  for (const name of [node, worker]) await tile(page, name).getByRole('link', { name: 'greeter running' }).waitFor();
   await page.getByText('No problems detected.').waitFor();
   await close(page);
 });
@@ -152,7 +153,7 @@ test('on a network tokens, users and machines are revoked after a question', asy
     await page.getByLabel('ID or name').fill(name);
     await page.locator('form').filter({ hasText: 'What to revoke' }).getByRole('button').click();
     if (what === 'machine') await page.getByRole('dialog').getByText('only hub of edge1').waitFor();
-    if (what === 'machine') await page.getByRole('dialog').getByText('KEY --label env=prod').waitFor();
+    if (what === 'machine') await page.getByRole('dialog').getByText('KEY on machines with the label env=prod').waitFor();
     await answer(effect);
   }
   assert.deepEqual(orders, [
@@ -208,7 +209,7 @@ test('an error keeps its English text, and a Russian page explains it', async ()
 
 test('the keyboard is enough', async () => {
   const page = await open('');
-  await row(page, worker).waitFor();
+  await tile(page, worker).waitFor();
   await page.keyboard.press('g');
   await page.keyboard.press('n');
   await page.getByRole('heading', { name: 'Nodes', level: 1 }).waitFor();
@@ -240,9 +241,11 @@ class Run(BaseService):
 `);
   const page = await open('services');
   await row(page, 'halved').getByText(new RegExp(`${worker}: .*this node has no printer`)).waitFor();
-  await row(page, 'halved').getByText('● running').waitFor();
+  await row(page, 'halved').getByText('degraded').waitFor();
   await page.goto(`${base}/ui/#/`);
   await page.getByRole('link', { name: new RegExp(`halved.*${worker}.*no printer`) }).waitFor();
+  await tile(page, worker).getByRole('link', { name: 'halved failed' }).waitFor();
+  await tile(page, node).getByRole('link', { name: 'halved running' }).waitFor();
   rmSync(folder, { recursive: true });
   await page.getByText('No problems detected.').waitFor();
   await close(page);
@@ -250,9 +253,10 @@ class Run(BaseService):
 
 test('a node that dies while one watches is named, and a broadcast tells who did not answer', async () => {
   const page = await open('');
-  await row(page, worker).getByText('alive').waitFor();
+  await tile(page, worker).getByText('alive').waitFor();
   process.kill(Number(workerPid), 'SIGKILL');
   await page.getByRole('link', { name: new RegExp(`${worker} (is not responding|is dead)`) }).waitFor();
+  await tile(page, worker).getByRole('link', { name: 'greeter unknown' }).waitFor();
   await page.goto(`${base}/ui/#/broadcast?method=system/ping`);
   await page.getByRole('button', { name: 'Call on 2 nodes' }).click();
   await row(page, node).getByText('ok').waitFor();

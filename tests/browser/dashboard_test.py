@@ -72,6 +72,10 @@ class Dashboard(BrowserCase):
         until(lambda: coordinator.get("/cluster/status").json["live_nodes"] == 2, "both nodes are there", 60)
         self.in_browser("shell.mjs", coordinator, P2P_WORKER=worker.id)
 
+    def test_the_overview(self) -> None:
+        self.folders.put("greeter", {"main.py": SERVICE})
+        self.in_browser("overview.mjs", self.node("coordinator", "--node-id", "alone"))
+
     def test_a_thousand_machines(self):
         print(self.in_browser("large.mjs", self.node("coordinator")))
 

@@ -4,7 +4,7 @@ export function findFlaws() {
   const root = document.querySelector('dialog') ?? document.body;
   const report = (what, node) => flaws.add(`${what}: ${(node.textContent.trim() || node.outerHTML).slice(0, 70)}`);
   // A terminal keeps its columns. The others are for keyboards and screen readers only.
-  const isShown = (element) => element.checkVisibility({ visibilityProperty: true }) && !element.closest('.screen, .skip, .stacked thead, .stacked .blank');
+  const isShown = (element) => element.checkVisibility({ visibilityProperty: true }) && !element.closest('.screen, .skip, .unseen, .stacked thead, .stacked .blank');
 
   /** Having to scroll sideways counts as clipped; having to scroll down does not. */
   function isClipped(box, parent) {
@@ -24,6 +24,7 @@ export function findFlaws() {
     'raw backtick': /`/,
     'raw fact key': /\b(os|disks|units|reboot|updates|memory|cpu)\.[a-z/]|\bboot_time\b/,
     'raw pattern': /\][+*{]|\\[dw]|=\*|\* \* \*/,
+    'flag instead of words': /(^|\s)--(node|label|where|tag|role)\b/,
     'missing value': /\{\w+\}|\bundefined\b|\bNaN\b|\[object /,
   };
   const texts = document.createTreeWalker(root, NodeFilter.SHOW_TEXT);

@@ -95,7 +95,7 @@ test('waiting updates are listed, and a patch starts after its plan', async () =
   const machines = [{ node_id: 'web-1', status: 'alive', facts }, { node_id: 'db-1', status: 'left', facts: {} }];
   await page.route(/cluster\/facts\?keys=updates/, (route) => route.fulfill({ json: { machines } }));
   await page.go('patch');
-  assert.match(await row(page, 'web-1').innerText(), /6\s+1\s+▲ 10.*openssl, bash/s);
+  assert.match(await row(page, 'web-1').innerText(), /6\s+1\s+10.*openssl, bash/s);
   await row(page, 'db-1').getByText('Not known').waitFor();
   for (const label of ['Only security updates', 'Reboot where needed', 'Wait for other jobs']) await page.getByLabel(label).check();
   await checkLook(page, 'patch');

@@ -74,7 +74,7 @@ test('the node table has all machines, and sorts and filters them quickly', asyn
 test('the overview stays short, and says what is stale or unknown', async () => {
   const page = await openLarge();
   await page.goto(`${base}/ui/#/`);
-  await page.getByText('web-1: backup.service ▲ stale').waitFor();
+  await page.getByText('web-1: backup.service stale').waitFor();
   await page.getByText('Not known for 20 machines').first().waitFor();
   await checkLook(page, 'large-overview');
   const missing = page.getByRole('region', { name: 'Missing machines' });

@@ -177,6 +177,7 @@ test('rules are added after a look at their machines and warnings', async () => 
     await confirm(page, 'Add rule');
   }
   await row(page, 'deploy:shop').getByText('root').waitFor();
+  await row(page, 'deploy:shop').getByText('machines with the label team=shop').waitFor();
   await checkLook(page, 'access');
   await button(row(page, 'deploy:shop'), 'Remove').click();
   await confirm(page, 'Remove rule');

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
 
-const { P2P_URL, CHROMIUM, P2P_PICTURES: pictures } = process.env;
+const { P2P_URL, CHROMIUM, P2P_PICTURES: pictures, P2P_BUNDLE: bundle } = process.env;
 export const base = P2P_URL;
 export const axe = readFileSync(new URL(import.meta.resolve('axe-core')), 'utf8');
 export let browser;
@@ -14,11 +14,17 @@ before(async () => {
 });
 after(() => browser.close());
 
+/** With P2P_BUNDLE=FOLDER, such as web/dist, the browser gets that bundle, so that the program need not be built again. */
+export async function replaceBundle(context) {
+  if (bundle) await context.route(/\/ui\/(app\.js|app\.css|[\w-]+\.woff2)$/, (route) => route.fulfill({ path: `${bundle}/${route.request().url().split('/').pop()}` }));
+}
+
 /** A page that fails the test when it asks another host for something, or logs an error. */
 async function visit(url, options) {
   const { origin } = new URL(url);
   const context = await browser.newContext({ locale: 'en-GB', viewport: { width: 1280, height: 900 }, ...options });
   context.setDefaultTimeout(Number(process.env.P2P_TIMEOUT_MS ?? 90_000)); // for a busy machine
+  await replaceBundle(context);
   const page = await context.newPage();
   page.troubles = [];
   page.on('console', (message) => message.type() === 'error' && page.troubles.push(`${message.text()} ${message.location().url}`));
@@ -59,6 +65,9 @@ export async function becomeOperator(page) {
 }
 
 export const row = (page, name) => page.getByRole('row').filter({ hasText: name });
+
+/** A machine's tile in the overview's picture. */
+export const tile = (page, name) => page.locator('.tile').filter({ has: page.getByRole('link', { name, exact: true }) });
 
 export const button = (place, name) => place.getByRole('button', { name, exact: true });
 

@@ -4,9 +4,9 @@ import { chromium } from 'playwright-core';
 const [url, folder] = process.argv.slice(2);
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--no-sandbox'] });
 for (const colorScheme of ['light', 'dark']) {
-  const page = await browser.newPage({ colorScheme, locale: 'en-GB', viewport: { width: 1200, height: 990 } });
+  const page = await browser.newPage({ colorScheme, locale: 'en-GB', viewport: { width: 1280, height: 940 } });
   await page.goto(`${url}/ui/`);
-  await page.getByText(/is dead/).first().waitFor();
+  await page.getByText(/unhealthy/).first().waitFor();
   await page.waitForTimeout(30_000); // so that the chart has a line
   await page.screenshot({ path: `${folder}/dashboard-${colorScheme}.png` });
 }

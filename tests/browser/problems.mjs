@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { base, browser, button, checkLook, close, open, row } from './page.mjs';
+import { base, browser, button, checkLook, close, open, row, tile } from './page.mjs';
 
 const { P2P_MESSAGE: message, P2P_FOLDER: folder, P2P_VIEWER: viewer } = process.env;
 const phone = { viewport: { width: 390, height: 664 }, hasTouch: true, isMobile: true };
@@ -32,6 +32,11 @@ test('the problem comes first on the overview and on the pages that it concerns'
     assert.doesNotMatch(await page.locator('main').innerText(), /done .*web-1|Missing machines/);
     await checkLook(page, `problem-${path.split('/')[0]}`, { axe: path === '' });
   }
+  await page.go('');
+  await page.getByText('1 problem needs attention').waitFor();
+  await tile(page, 'web-1').getByRole('link', { name: 'checkout unhealthy' }).waitFor();
+  await tile(page, 'ctl').getByRole('link', { name: 'checkout running' }).waitFor();
+  assert.deepEqual(await page.locator('.service-list li', { hasText: 'checkout' }).locator('.status').allInnerTexts(), ['degraded']);
   await page.go('nodes/ctl');
   await problems(page).waitFor({ state: 'detached' });
   await close(page);
@@ -74,7 +79,7 @@ test('the link of a message leads to the repair in at most four taps', async () 
   await tap(button(page.getByRole('dialog'), 'Reload'));
   await seeWithoutScrolling(ended(page));
   assert.ok(taps <= 4);
-  await row(page.getByRole('region', { name: 'Copies' }), 'web-1').getByText('● healthy').waitFor();
+  await row(page.getByRole('region', { name: 'Copies' }), 'web-1').getByText('healthy', { exact: true }).waitFor();
   assert.deepEqual((await read(page, '/cluster/problems')).summary, []);
   assert.equal(readFileSync(`${folder}/connection-web-1`, 'utf8'), 'two');
   assert.equal(statSync(`${folder}/connection-ctl`).mtimeMs, untouched);

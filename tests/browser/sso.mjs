@@ -3,13 +3,13 @@
 //   P2P_BUNDLE=FOLDER    replaces the node's bundle, as in views.mjs
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { findFlaws } from './flaws.mjs';
-import { api, base, browser, button, checkLook, row } from './page.mjs';
+import { api, base, browser, button, checkLook, replaceBundle, row } from './page.mjs';
 
-const { P2P_ISSUER: issuer, P2P_LOG: log, P2P_STATE_DIR: state, P2P_CLOCK: nodeClock, P2P_BUNDLE: bundle } = process.env;
+const { P2P_ISSUER: issuer, P2P_LOG: log, P2P_STATE_DIR: state, P2P_CLOCK: nodeClock } = process.env;
 const [[program, ...words], env] = JSON.parse(process.env.P2P_COMMAND);
 const onCoordinator = (...args) => execFileSync(program, [...words, ...args], { env, cwd: env.HOME, encoding: 'utf8', stdio: 'pipe' });
 const setProvider = async (settings) => assert.ok((await fetch(`${issuer}/control`, { method: 'POST', body: JSON.stringify(settings) })).ok);
@@ -28,7 +28,7 @@ async function newBrowser() {
     if (request.url().includes('callback.html?')) callbacks.push(request.url());
     if (request.headers().referer?.startsWith(base)) troubles.push(`Referer in ${request.url()}`);
   });
-  if (bundle) for (const file of ['app.js', 'app.css']) await context.route(`**/ui/${file}*`, (route) => route.fulfill({ path: `${bundle}/${file}` }));
+  await replaceBundle(context);
   return context;
 }
 
@@ -56,6 +56,24 @@ const rowIn = (page, table, text) => row(page.getByRole('region', { name: table,
 async function confirm(page, title) {
   await button(page.getByRole('dialog'), title).click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
+}
+/** `ended` waits until the shell's process is gone. */
+async function openShell(page) {
+  await button(page, 'Open shell').click();
+  await page.getByText('Connected.').waitFor();
+  await page.keyboard.type('echo pid=$$.\n');
+  const [, pid] = /pid=(\d+)\./.exec(await page.locator('.screen').getByText(/pid=\d+\./).first().innerText());
+  assert.ok(existsSync(`/proc/${pid}`));
+  const ended = async () => {
+    for (const deadline = Date.now() + 60_000; existsSync(`/proc/${pid}`); await page.waitForTimeout(100)) assert.ok(Date.now() < deadline, 'the shell still runs');
+  };
+  return { ended };
+}
+/** Without any action of its user, the page shows the login and nothing of the cluster. */
+async function assertCleared(page) {
+  await page.getByRole('dialog', { name: 'Log in' }).waitFor();
+  assert.equal(await page.locator('main, nav').count(), 0);
+  assert.doesNotMatch(`${await page.title()} ${await page.locator('body').textContent()}`, /\bctl\b|@example\.com/);
 }
 async function reloaded(page, path) {
   await page.goto(`${base}/ui/#/${path}`);
@@ -219,14 +237,14 @@ test('a promotion shows after a reload, and the audit log says what changed', as
 
 test('removing a device ends its login and its shell, and the page offers a new login', async () => {
   await bob.goto(`${base}/ui/#/nodes/ctl/shell`);
-  await button(bob, 'Open shell').click();
-  await bob.getByText('Connected.').waitFor();
+  const shell = await openShell(bob);
   const [{ kid }] = await storedKeys(bob);
   await alice.reload();
   await button(rowIn(alice, 'Devices', Buffer.from(kid, 'base64url').toString('hex', 0, 6)), 'Remove').click();
   await confirm(alice, 'Remove device');
   assert.match(await alertOf(bob.getByRole('dialog')), /Your login has ended[\s\S]*Log in again/);
-  await bob.getByText(/the shell has ended/i).waitFor();
+  await shell.ended();
+  await assertCleared(bob);
   await look(bob, 'ended');
   await start(bob);
   await signIn(bob, 'bob');
@@ -243,6 +261,7 @@ test('a removal first shows what stays behind, and then blocks the user until th
   await confirm(alice, 'Remove');
   await rowIn(alice, 'Blocked users', 'bob@example.com').waitFor();
   await look(alice, 'removed');
+  await assertCleared(bob);
   await start(bob);
   await bob.getByText('bob@example.com was removed from this cluster').waitFor();
 
@@ -273,11 +292,11 @@ test('at an address that is not registered, the page links to those that are', a
 test('after twelve hours, an open shell ends, and the page says that the login has expired', async () => {
   await alice.evaluate(() => localStorage.removeItem('p2p.language'));
   await reloaded(alice, 'nodes/ctl/shell');
-  await button(alice, 'Open shell').click();
-  await alice.getByText('Connected.').waitFor();
+  const shell = await openShell(alice);
   writeFileSync(nodeClock, `${12 * 3600}s`);
   assert.match(await alertOf(alice.getByRole('dialog')), /Your login has ended\s*It has expired/);
-  await alice.getByText(/the shell has ended/i).waitFor();
+  await shell.ended();
+  await assertCleared(alice);
   await button(alice, 'Use single sign-on').waitFor();
 
   await alice.clock.setFixedTime(Date.now() + 12 * 3600_000);

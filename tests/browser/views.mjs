@@ -5,9 +5,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { findFlaws } from './flaws.mjs';
-import { base, browser, button, faultsOf, row } from './page.mjs';
+import { base, browser, button, faultsOf, replaceBundle, row } from './page.mjs';
 
-const { P2P_INVITATION: invitation, P2P_PICTURES: pictures, P2P_BUNDLE: bundle } = process.env;
+const { P2P_INVITATION: invitation, P2P_PICTURES: pictures } = process.env;
 const [control, web, off] = process.env.P2P_NODES.split(' ');
 const service = 'payment_reconciliation';
 const phone = { width: 390, height: 844 };
@@ -70,7 +70,7 @@ async function openPhone() {
   page.on('request', (request) => request.resourceType() === 'fetch' && !/follow|wait=/.test(request.url()) && loading.add(request));
   for (const end of ['requestfinished', 'requestfailed']) page.on(end, (request) => loading.delete(request));
   page.on('domcontentloaded', () => loading.clear());
-  if (bundle) for (const file of ['app.js', 'app.css']) await page.route(`**/ui/${file}*`, (route) => route.fulfill({ path: `${bundle}/${file}` }));
+  await replaceBundle(page);
 }
 
 async function recordShell() {

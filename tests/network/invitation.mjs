@@ -97,6 +97,7 @@ try {
   console.log('logged in');
   await once(process.stdin, 'data');
   assert.match(await refusal(), /no longer accepts/);
+  assert.equal(await page.locator('main, nav').count(), 0, 'the page has cleared itself');
   await restart();
   assert.match(await refusal(), /no longer accepts/);
 } finally {

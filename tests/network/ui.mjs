@@ -37,6 +37,10 @@ try {
   await report('listening');
   assert.match(await page.evaluate(() => window.nextEvent), /web2/);
   await report('received');
+
+  // The user was removed, and the command has exited.
+  await page.getByRole('dialog', { name: 'Log in' }).waitFor();
+  assert.doesNotMatch(await page.locator('body').textContent(), /web2|done0/);
 } finally {
   await browser.close();
 }

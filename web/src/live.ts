@@ -2,12 +2,12 @@
 //
 // A browser opens at most six connections to a node, so each tab has this one stream, and the log one more while it is
 // shown.
-import { effect, signal } from '@preact/signals';
+import { effect, type Signal, signal } from '@preact/signals';
 
 import { get, getAll, type Schemas } from './api.ts';
 import type { Activity, ClusterEvent, Node, Service } from './model.ts';
 import { append } from './ring.ts';
-import { begin, session } from './session.ts';
+import { begin, checkSession, isRelayed, session } from './session.ts';
 
 const mostSamples = 1800; // an hour
 const mostActivities = 100_000; // in all samples together, so that a large cluster keeps fewer samples
@@ -25,6 +25,15 @@ export const samples = signal<Sample[]>([]);
 
 /** Since when nothing has arrived; null while the stream is open. */
 export const lostSince = signal<number | null>(Date.now());
+
+/** Returns these signals to their present values whenever a login ends, so that the page keeps nothing of the cluster. */
+export function forgetAtLogout(...all: Signal<unknown>[]): void {
+  const empty = all.map((one) => one.peek());
+  effect(() => {
+    if (session.value === null) all.forEach((one, at) => (one.value = empty[at]));
+  });
+}
+forgetAtLogout(nodes, services, events, samples);
 
 let stream: EventSource | null = null;
 let retry = 0;
@@ -74,6 +83,7 @@ function open(): void {
   };
   stream.onerror = () => {
     lostSince.value ??= Date.now();
+    if (isRelayed() && stream?.readyState === EventSource.CONNECTING) void checkSession();
     // The browser tries again by itself unless the node refused the request: the login may have ended.
     if (stream?.readyState === EventSource.CLOSED) retry = setTimeout(() => begin().then(() => session.value && open()), 3000);
   };

@@ -9,6 +9,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import './style.css';
 import './phone.css';
+import { clusterColour, clusterTitle } from './cluster_title.ts';
 import { lostSince, nodes, start } from './live.ts';
 import { Access } from './pages/access.tsx';
 import { Api } from './pages/api.tsx';
@@ -36,6 +37,7 @@ import { Settings, theme } from './pages/settings.tsx';
 import { TracePage, Traces } from './pages/traces.tsx';
 import { UnitPage } from './pages/unit.tsx';
 import { Units } from './pages/units.tsx';
+import { ClusterTitle } from './parts/cluster_title.tsx';
 import { Dialog, Question } from './parts/dialog.tsx';
 import { Icon } from './parts/icon.tsx';
 import { Empty } from './parts/problem.tsx';
@@ -174,9 +176,6 @@ function App() {
   const showsKeys = parameter('keys') === '1';
   const [showsMenu, setShowsMenu] = useState(false);
   const closeMenu = () => setShowsMenu(false);
-  // Before the first login, a page could only show refusals. When a login expires, the page stays, with what was typed.
-  const hasEntered = useRef(false);
-  hasEntered.current ||= Boolean(session.value);
   useEffect(() => {
     closeMenu();
     main.current?.focus();
@@ -213,7 +212,8 @@ function App() {
     event.preventDefault();
     main.current?.focus();
   };
-  if (!hasEntered.current)
+  // A node does not tell an expired login from a removed user, so the end of any login clears the page.
+  if (!session.value)
     return (
       <>
         <header class="alone"><span class="logo"><Icon of={Waypoints} />P2P Admin</span></header>
@@ -222,23 +222,23 @@ function App() {
     );
   return (
     <>
-      <header class={showsMenu ? 'open' : ''}>
+      <header class={[showsMenu && 'open', clusterColour.value && 'accented'].filter(Boolean).join(' ')}>
         <a class="skip" href="#main" onClick={skip}>{t('skip')}</a>
         <MenuButton isOpen={showsMenu} toggle={() => setShowsMenu(!showsMenu)} />
         <a class="logo" href={link([])}><Icon of={Waypoints} />P2P Admin</a>
+        <ClusterTitle />
         <div class="filter">
           <Icon of={Search} />
           <input ref={filter} type="search" aria-label={t('filter')} placeholder={t('filterHint')} value={parameter('q')} onInput={(event) => setParameters({ q: event.currentTarget.value })} />
         </div>
-        {session.value && <Connection />}
-        {session.value && <a class="account" href={hrefOf('access')} onClick={closeMenu}><Icon of={CircleUser} /> {session.value.subject} ({session.value.role})</a>}
+        <Connection />
+        <a class="account" href={hrefOf('access')} onClick={closeMenu}><Icon of={CircleUser} /> {session.value.subject} ({session.value.role})</a>
         {loginEnds && <small class="login-ends" title={dateAndTime(loginEnds)}>{t('until', { time: hourAndMinute(Date.parse(loginEnds)) })}</small>}
       </header>
       <div class={showsMenu ? 'body open' : 'body'}>
         <Navigation onChosen={closeMenu} />
         <main id="main" ref={main} tabIndex={-1} class={lostSince.value === null ? '' : 'stale'}><Page /></main>
       </div>
-      {session.value === null && <LogIn />}
       {showsKeys && <Keys close={() => setParameters({ keys: '' })} />}
       <Question />
     </>
@@ -253,7 +253,8 @@ const isCallback = location.pathname === callbackPath;
 effect(() => {
   const [page = 'overview'] = route.value.parts;
   const section = ['overview' as const, ...groups.flatMap(([, pages]) => pages)].find((one) => one === page);
-  document.title = `${isCallback || session.value === null ? t('logIn') : pageTitle(section && t(section))} · P2P Admin`;
+  const place = isCallback || session.value === null ? t('logIn') : pageTitle(section && t(section));
+  document.title = [clusterTitle.value, place, 'P2P Admin'].filter(Boolean).join(' · '); // a narrow tab shows only the beginning
 });
 if (!isCallback) {
   start();

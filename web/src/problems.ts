@@ -4,8 +4,9 @@ import { computed, signal } from '@preact/signals';
 import { get, getAll, type Schemas } from './api.ts';
 import { factsPath, factText, listOf, type MachineFacts } from './facts.ts';
 import { failures } from './failures.ts';
-import { events, nodes, poll } from './live.ts';
+import { events, forgetAtLogout, nodes, poll } from './live.ts';
 import { isOff, type Service } from './model.ts';
+import { groupProblems, type ProblemGroup } from './problem_groups.ts';
 import { link } from './route.ts';
 import { texts } from './texts.ts';
 import { ago } from './units.ts';
@@ -50,6 +51,7 @@ export const reportError = signal<string | null>(null);
 /** The facts that say what needs attention on each machine. */
 export const conditions = signal<MachineFacts[] | null>(null);
 export const conditionsError = signal<unknown>(null);
+forgetAtLogout(reported, reportError, conditions, conditionsError);
 
 /** Outages first, and warnings last. */
 function rankOf({ severity, code, scope }: Reported): number {
@@ -166,6 +168,9 @@ export function concerns({ scope, nodes: where }: Reported, { node, service, run
 export function serviceState({ name, status }: Service): string {
   return status === 'running' && reported.value?.some((row) => row.severity === 'problem' && row.scope.service === name) ? 'degraded' : status;
 }
+
+const servicesByMachine = computed(() => new Map(nodes.value?.map((node) => [node.node_id, node.services])));
+export const groupsOf = (rows: Reported[]): ProblemGroup[] => groupProblems(rows, (id) => servicesByMachine.value.get(id) ?? []);
 
 /** Whether one of these machines could have a problem that the list lacks. */
 export function hasBlindSpot(machines: Set<string>): boolean {

@@ -79,14 +79,16 @@ function setSession(known: Session | null): void {
   });
 }
 
+/** Whether the page comes through `p2p_admin ui`: a node on a network would have served it with TLS. */
+export const isRelayed = (): boolean => location.protocol === 'http:' && session.peek()?.network_mode === true;
+/** `p2p_admin ui` exits when its user is removed. While it runs, it responds even if the node does not. */
+const hasRelayEnded = (error: unknown) => isRelayed() && error instanceof ApiError && error.problem.status === 0;
+
 export async function begin(): Promise<void> {
   await findSession().then(setSession, (error: unknown) => {
-    if (!session.value || isOut(error)) setSession(null); // else the node is away: the login may still be good when it returns
+    if (!session.value || isOut(error) || hasRelayEnded(error)) setSession(null); // else the node is away: the login may still be good when it returns
   });
 }
-
-/** Whether a single sign-on has ended, which also ends its shells. */
-export const hasSsoEnded = (): boolean => session.peek() === null && (loginError.peek() as ApiError | null)?.problem?.reason === 'login_expired';
 
 /** `text`: an invitation or an access token. */
 export async function logIn(text: string): Promise<void> {
@@ -122,6 +124,11 @@ effect(() => {
   if (!(left > 0)) return;
   const timer = setTimeout(checkSession, left + 1000);
   return () => clearTimeout(timer);
+});
+
+// A hidden page asks for nothing, so it would not notice by itself that its user was removed.
+document.addEventListener('visibilitychange', () => {
+  if (!document.hidden) void checkSession();
 });
 
 // Another tab has logged in.

@@ -5,7 +5,7 @@ import type { Terminal } from '@xterm/xterm';
 
 import { ApiError } from './api.ts';
 import { Channel, joined, type Message } from './channel.ts';
-import { checkSession, hasSsoEnded } from './session.ts';
+import { checkSession } from './session.ts';
 
 const windowSize = 256 << 10;
 const heartbeat = 5_000;
@@ -16,7 +16,7 @@ const retryPause = 1_000;
 const refusals = ['not_found', 'conflict', 'invalid_params', 'parse_error'];
 
 export type ShellState =
-  | { is: 'connecting' | 'open' | 'reconnecting' | 'closing' | 'closed' | 'lost' | 'left' | 'loggedOut' }
+  | { is: 'connecting' | 'open' | 'reconnecting' | 'closing' | 'closed' | 'lost' | 'left' }
   | { is: 'exited'; status: number }
   | { is: 'failed'; error: unknown };
 
@@ -141,7 +141,6 @@ export class ShellSession {
     this.channel = undefined;
     const { code = '', status = 0 } = error instanceof ApiError ? error.problem : {};
     if (this.state.peek().is === 'closing') this.finish({ is: code === 'not_found' ? 'closed' : 'left' });
-    else if (hasSsoEnded()) this.finish({ is: 'loggedOut' });
     else if (refusals.includes(code) || status === 403 || (error && !this.attachment)) this.finish({ is: 'failed', error });
     else if (!this.attachment || Date.now() - this.heardAt > gracePeriod) this.finish({ is: 'lost' });
     else if (!this.isOver) {

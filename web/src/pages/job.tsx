@@ -2,6 +2,7 @@
 import { equalOutputs, type Job, type JobNode, type Output } from '../jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { CancelButton, ConnectionNote, useJob } from '../parts/followed_job.tsx';
+import { Back, WarningIcon } from '../parts/icon.tsx';
 import { LogView } from '../parts/log_view.tsx';
 import { Empty } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
@@ -40,7 +41,7 @@ export function JobPage({ id }: { id: string }) {
   const { job, output, isLost, error } = followed;
   return (
     <>
-      <p><a href={link(['jobs'])}>← {t('all')}</a></p>
+      <Back href={link(['jobs'])}>{t('all')}</Back>
       <h1>{t('job', { id })} {job && <Status of={job.status === 'running' && (isLost || error !== null) ? 'unknown' : job.status} />}</h1>
       <ConnectionNote of={followed} />
       {job && <Overview job={job} />}
@@ -60,7 +61,7 @@ function Overview({ job }: { job: Job }) {
     { id: 'state', title: t('state'), value: (node) => node.status, cell: (node) => <Status of={node.outcome === 'unknown' ? 'unknown' : node.status} /> },
     { id: 'code', title: t('code'), value: (node) => node.return_code, numeric: true },
     { id: 'time', title: t('time'), value: (node) => node.duration_ms, cell: (node) => (node.duration_ms ? duration(node.duration_ms / 1000) : '–'), numeric: true },
-    { id: 'last', title: t('last'), value: remarkOf, cell: (node) => <><code class="wrap">{remarkOf(node)}</code>{node.warnings?.map((warning) => <div key={warning} class="warn"><span class="wrap">▲ {warning}</span></div>)}</> },
+    { id: 'last', title: t('last'), value: remarkOf, cell: (node) => <><code class="wrap">{remarkOf(node)}</code>{node.warnings?.map((warning) => <div key={warning} class="warn"><span class="wrap"><WarningIcon /> {warning}</span></div>)}</> },
   ];
   return (
     <>
@@ -68,7 +69,7 @@ function Overview({ job }: { job: Job }) {
       {job.name && !job.runbook && job.kind !== 'upgrade' && <p><b>{job.title}</b></p>}
       {!(job.runbook && job.command === job.title) && <pre tabIndex={0} aria-label={t('job', { id: job.job_id })}>{job.kind === 'upgrade' ? job.title : job.command}</pre>}
       <p aria-live="polite">{t('about', { ok: job.success_count, total: job.total_count, failed: ended.length - other, other, by: job.by, at: dateAndTime(job.started_at) })}</p>
-      {[...new Set(nodes.flatMap((node) => node.warnings ?? []))].map((warning) => <p key={warning} class="note warn">▲ {warning}</p>)}
+      {[...new Set(nodes.flatMap((node) => node.warnings ?? []))].map((warning) => <p key={warning} class="note warn"><WarningIcon /> {warning}</p>)}
       {job.as && <p>{t('account', { account: job.as })}</p>}
       {job.in && <p>{t('service', { service: job.in })}</p>}
       {job.stopped_by === 'max_failures' && <p class="note warn">{t('stopped')}</p>}

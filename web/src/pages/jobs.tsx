@@ -2,6 +2,7 @@
 import { query } from '../api.ts';
 import type { Job, JobList } from '../jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
+import { WarningIcon } from '../parts/icon.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
 import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -70,7 +71,7 @@ export function Jobs({ node = '', runbook = '', state = '', kind = '' }: { node?
     { id: 'job', title: t('job'), value: (job) => job.job_id, cell: (job) => <><a href={link(['jobs', job.job_id])}>{job.job_id}</a>{job.retry_of && <div><small>{t('retryOf', { id: job.retry_of })}</small></div>}</> },
     { id: 'status', title: t('status'), value: statusOf, cell: (job) => <Status of={statusOf(job)} /> },
     { id: 'command', title: t('what'), value: (job) => job.title ?? job.command, cell: (job) => <code class="short-text">{job.title ?? job.command}</code> },
-    { id: 'ok', title: t('ok'), value: (job) => job.success_count, cell: (job) => <>{t('of', { ok: job.success_count, total: job.total_count })}{job.warning_count ? <div class="warn">▲ {t('warned', { n: job.warning_count })}</div> : null}</> },
+    { id: 'ok', title: t('ok'), value: (job) => job.success_count, cell: (job) => <>{t('of', { ok: job.success_count, total: job.total_count })}{job.warning_count ? <div class="warn"><WarningIcon /> {t('warned', { n: job.warning_count })}</div> : null}</> },
     { id: 'by', title: t('by'), value: (job) => job.by },
     { id: 'as', title: t('account'), value: (job) => (job.in ? t('service', { service: job.in }) : job.as) },
     { id: 'started', title: t('started'), value: (job) => -new Date(job.started_at).getTime(), cell: (job) => ago(job.started_at), saved: (job) => job.started_at },

@@ -1,4 +1,4 @@
-// Offers single sign-on, and asks for an invitation or a token, where there is no local trust. The page behind it stays as it is.
+// Offers single sign-on, and asks for an invitation or a token, where there is no local trust.
 import { useEffect, useState } from 'preact/hooks';
 
 import { get, type Schemas } from '../api.ts';

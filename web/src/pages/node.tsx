@@ -7,6 +7,7 @@ import { factText, listOf } from '../facts.ts';
 import { nodes } from '../live.ts';
 import { isOff, type Node, routeOf } from '../model.ts';
 import { ActButton } from '../parts/allowed.tsx';
+import { Back, WarningIcon } from '../parts/icon.tsx';
 import { TrafficChart } from '../parts/traffic.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { FactValue, StaleMark } from '../parts/fact.tsx';
@@ -75,7 +76,7 @@ export function NodePage({ id, tab }: { id: string; tab: string }) {
   const current = tabs.find((one) => one === tab) ?? 'summary';
   return (
     <>
-      <p><a href={link(['nodes'])}>← {t('all')}</a></p>
+      <Back href={link(['nodes'])}>{t('all')}</Back>
       <h1>{id} {node && <Status of={stateOf(node)} />}</h1>
       {!node && detail.error !== null && <ProblemBox error={detail.error} />}
       {current === 'summary' && <Problems of={{ node: id }} />}
@@ -169,7 +170,7 @@ function Daemon({ node }: { node: Node }) {
         {!isOff(node) && <a class="button" href={link(['reboot'], { nodes: id })}>{t('rebootIt')}</a>}
         <a class="button" href={link(['logs'], { nodes: id })}>{t('logs')}</a>
       </div>
-      {remarks.map((remark) => <p key={remark} class="note warn" role="alert">▲ <Sentence text={remark} /></p>)}
+      {remarks.map((remark) => <p key={remark} class="note warn" role="alert"><WarningIcon /> <Sentence text={remark} /></p>)}
       {!isOff(node) && <TrafficChart label={t('traffic')} seconds={3600} node={id} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }, { label: t('slow'), unit: 'ms', colour: '#bc6c00' }]} />}
     </section>
   );

@@ -7,6 +7,7 @@ import { factsPath, listOf, type MachineFacts, mountPoints, plainFact } from '..
 import { type Account, isOff, type Node } from '../model.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue } from '../parts/fact.tsx';
+import { WarningIcon } from '../parts/icon.tsx';
 import { type Loaded, useDocument, useEvery } from '../parts/loaded.ts';
 import { Missing, MissingFacts } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -100,7 +101,7 @@ export const Packages = ({ node }: { node: Node }) => <FactList node={node} kind
 export function Disks({ machine }: { machine: MachineFacts }) {
   const full = listOf(machine.facts['disks.full']);
   const columns: Column<string>[] = [
-    { id: 'mount', title: t('mount'), value: (mount) => mount, cell: (mount) => <>{mount} {full.includes(mount) && <b class="bad">▲ {t('full')}</b>}</> },
+    { id: 'mount', title: t('mount'), value: (mount) => mount, cell: (mount) => <>{mount} {full.includes(mount) && <b class="bad"><WarningIcon /> {t('full')}</b>}</> },
     ...(['used_percent', 'size', 'available'] as const).map((part): Column<string> => ({
       id: part,
       title: t(part),

@@ -52,7 +52,7 @@ export function stateOf(node: Node): string {
 type Load = 'cpu_percent' | 'memory_percent';
 
 /** Follows the samples by itself, so that a new sample does not render the whole table again. */
-function LoadMeter({ node, load }: { node: Node; load: Load }) {
+export function LoadMeter({ node, load }: { node: Node; load: Load }) {
   return <Meter value={samples.value.at(-1)?.nodes[node.node_id]?.[load] ?? node[load]} />;
 }
 
@@ -99,10 +99,6 @@ function nodeColumns(rows: Node[], facts: Column<Node>[], withDetails: boolean):
       code('version', (n) => n.metadata.version),
     );
   return columns.filter((column) => column !== false);
-}
-
-export function NodeTable({ rows }: { rows: Node[] }) {
-  return <Table label={t('nodes')} rows={rows} columns={nodeColumns(rows, [], false)} id={(node) => node.node_id} />;
 }
 
 function StatusFilter({ all, chosen }: { all: Node[]; chosen: string }) {

@@ -6,17 +6,18 @@ import { wordsOf } from '../globs.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { parameter, setParameters } from '../route.ts';
+import { machinesText } from '../selection_text.ts';
 import { texts } from '../texts.ts';
 import { dateAndTime } from '../units.ts';
 import type { Changed } from './receiver_form.tsx';
 
 const t = texts({
   en: {
-    title: 'Muted machines', none: 'No machine is muted.', nodes: 'Machines', labels: 'Labels', all: 'All machines', count: 'Selected now', until: 'Until', by: 'User', time: 'Duration', mute: 'Mute', unmute: 'Unmute',
+    title: 'Muted machines', none: 'No machine is muted.', nodes: 'Machines', labels: 'Labels', count: 'Selected now', until: 'Until', by: 'User', time: 'Duration', mute: 'Mute', unmute: 'Unmute',
     hours: { one: '{n} hour', other: '{n} hours' }, days: { one: '{n} day', other: '{n} days' },
   },
   ru: {
-    title: 'Заглушённые машины', none: 'Заглушённых машин нет.', nodes: 'Машины', labels: 'Метки', all: 'Все машины', count: 'Сейчас выбрано', until: 'До', by: 'Кто', time: 'Срок', mute: 'Заглушить', unmute: 'Вернуть уведомления',
+    title: 'Заглушённые машины', none: 'Заглушённых машин нет.', nodes: 'Машины', labels: 'Метки', count: 'Сейчас выбрано', until: 'До', by: 'Кто', time: 'Срок', mute: 'Заглушить', unmute: 'Вернуть уведомления',
     hours: { one: '{n} час', few: '{n} часа', many: '{n} часов', other: '{n} часа' }, days: { one: '{n} день', few: '{n} дня', many: '{n} дней', other: '{n} дня' },
   },
 });
@@ -24,7 +25,7 @@ const t = texts({
 type Mute = Schemas['Mute'];
 const hourChoices = [1, 2, 8, 24, 7 * 24, 30 * 24];
 const hour = 3_600_000;
-const nameOf = (mute: Mute) => [...mute.nodes.map((glob) => (glob === '*' ? t('all') : glob)), ...mute.labels].join(', ');
+const nameOf = ({ nodes, labels }: Mute) => machinesText({ nodes, labels });
 
 export function Mutes({ mutes, changed }: { mutes: Mute[]; changed: Changed }) {
   const [hours, setHours] = useState(2);

@@ -2,14 +2,17 @@
 import { useState } from 'preact/hooks';
 
 import { Names } from '../parts/names.tsx';
+import { Sentence } from '../parts/sentence.tsx';
 import { link } from '../route.ts';
 import { fullUnitName, partsOf, type Rule } from '../rules.ts';
 import { texts } from '../texts.ts';
 import { dateAndTime } from '../units.ts';
 
 const t = texts({
-  en: { title: 'Your rules', as: 'as {account}', ports: 'ports {ports}', on: 'on', until: 'until {time}', group: 'through {group}', nowhere: 'no machine at present', commandLine: 'use p2p_admin {command}', unit: 'Unit name', open: 'Open' },
-  ru: { title: 'Ваши правила', as: 'от имени {account}', ports: 'порты {ports}', on: 'машины:', until: 'до {time}', group: 'от группы {group}', nowhere: 'сейчас ни одной', commandLine: 'через p2p_admin {command}', unit: 'Имя юнита', open: 'Открыть' },
+  en: { title: 'Your rules', as: 'as {account}', ports: 'ports {ports}', on: 'on', until: 'until {time}', group: 'through {group}', nowhere: 'no machine at present', commandLine: 'use p2p_admin {command}', unit: 'Unit name', open: 'Open',
+    cluster: 'in the whole cluster', review: 'use `p2p_admin export` and `p2p_admin apply --dry-run`' },
+  ru: { title: 'Ваши правила', as: 'от имени {account}', ports: 'порты {ports}', on: 'машины:', until: 'до {time}', group: 'от группы {group}', nowhere: 'сейчас ни одной', commandLine: 'через p2p_admin {command}', unit: 'Имя юнита', open: 'Открыть',
+    cluster: 'во всём кластере', review: 'через `p2p_admin export` и `p2p_admin apply --dry-run`' },
 });
 
 const isGlob = (text: string): boolean => /[*?[]/.test(text);
@@ -25,6 +28,7 @@ function pageOf({ action, machines, as }: Rule, node: string): string | null {
     case 'logs': return link(['logs'], { source: 'journal' });
     case 'shell': return machines.length === 1 ? link(['nodes', machines[0]!, 'shell'], { as: as ?? '' }) : link(['nodes']);
     case 'deploy': return link(['deployments']);
+    case 'own': return link(['services', ...(isGlob(object) ? [] : [object])]);
     case 'call': return link(['services', ...(isGlob(object) ? [] : object.split('/'))]);
     case 'audit': return link(['audit']);
     case 'rights': return link(['access']);
@@ -45,10 +49,10 @@ export function OwnRules({ rules, node = '' }: { rules: Rule[]; node?: string })
           return (
             <li key={rule.id}>
               {href ? <a href={href}>{rule.action}</a> : <b>{rule.action}</b>} {rule.as && t('as', { account: rule.as })} {rule.ports.length > 0 && t('ports', { ports: rule.ports.join(', ') })}{' '}
-              {t('on')} {rule.machines.length > 0 ? <Names of={rule.machines} /> : t('nowhere')}{' '}
+              {['rights', 'review'].includes(rule.action) ? t('cluster') : <>{t('on')} {rule.machines.length > 0 ? <Names of={rule.machines} /> : t('nowhere')}</>}{' '}
               {rule.expires && t('until', { time: dateAndTime(rule.expires) })}{' '}
               {rule.group && <small>({t('group', { group: rule.group })})</small>}{' '}
-              {!href && !rule.action.startsWith('unit:') && <small>({t('commandLine', { command: rule.action })})</small>}
+              {!href && !rule.action.startsWith('unit:') && <small>({rule.action === 'review' ? <Sentence text={t('review')} /> : t('commandLine', { command: rule.action })})</small>}
             </li>
           );
         })}

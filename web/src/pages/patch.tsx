@@ -7,6 +7,7 @@ import { milliseconds, type Plan, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue } from '../parts/fact.tsx';
+import { WarningIcon } from '../parts/icon.tsx';
 import { confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
 import { useEvery, useList } from '../parts/loaded.ts';
 import { Names } from '../parts/names.tsx';
@@ -58,7 +59,7 @@ function listAge({ facts }: MachineFacts) {
   const hours = facts['updates.lists_age_hours'];
   if (typeof hours !== 'number') return '–';
   const text = hours < 1 ? t('fresh') : duration(hours * 3600);
-  return hours > oldListHours ? <span class="warn">▲ {text}</span> : text;
+  return hours > oldListHours ? <span class="warn"><WarningIcon /> {text}</span> : text;
 }
 
 function WaitingUpdates({ among }: { among: Set<string> }) {

@@ -3,6 +3,7 @@ import type { Terminal } from '@xterm/xterm';
 import { useEffect, useState } from 'preact/hooks';
 
 import { CommandLine, quoted } from '../parts/copy.tsx';
+import { Back } from '../parts/icon.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Screen } from '../parts/screen.tsx';
 import { fetchRecording, Player, type Recording } from '../recording.ts';
@@ -34,7 +35,7 @@ export function RecordingPage({ node, id }: { node: string; id: string }) {
   }, [isAllowed]);
   return (
     <>
-      <p><a href={link(['audit'])}>← {t('audit')}</a></p>
+      <Back href={link(['audit'])}>{t('audit')}</Back>
       <h1>{t('title', { id, node })}</h1>
       {!isAllowed && <p class="note warn">{t('role')}</p>}
       {error !== null && <ProblemBox error={error} />}

@@ -6,6 +6,7 @@ import { wordsOf } from '../globs.ts';
 import { milliseconds } from '../jobs.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { WarningIcon } from '../parts/icon.tsx';
 import { askWithImpact } from '../parts/impact.ts';
 import { useDocument } from '../parts/loaded.ts';
 import { Names } from '../parts/names.tsx';
@@ -14,6 +15,7 @@ import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import type { Rule } from '../rules.ts';
 import { optionsOf, termsOf } from '../selection.ts';
+import { machinesText } from '../selection_text.ts';
 import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import type { User } from '../tokens.ts';
@@ -22,26 +24,34 @@ import { dateAndTime } from '../units.ts';
 const t = texts({
   en: {
     title: 'Rules', about: 'A rule lets a user, or the members of a group, do one thing on some machines, in addition to what their role allows.', none: 'There are no rules.', user: 'User or group', action: 'Action', account: 'Account', ports: 'Ports',
-    selects: 'Selects', machines: 'Machines now', warnings: 'Warnings', nodes: 'Nodes', labels: 'Labels', unit: 'Unit', call: 'Method', deploy: 'Service', runbook: 'Runbook', add: 'Add rule', remove: 'Remove', removeTitle: 'Remove rule',
+    selects: 'Selects', machines: 'Machines now', warnings: 'Warnings', nodes: 'Nodes', labels: 'Labels', unit: 'Unit', call: 'Method', deploy: 'Service', own: 'Service', runbook: 'Runbook', add: 'Add rule', remove: 'Remove', removeTitle: 'Remove rule',
     addEffect: 'Allows {user} the action {action} on every machine that the rule selects, now or later.', removeEffect: 'This rule will no longer allow {user} the action {action}.', nowhere: 'The rule selects no machine at present.',
-    rightsEffect: 'Allows {user} to see all users, groups and rules, and the settings of single sign-on.',
+    rightsEffect: 'Allows {user} to see all users, groups and rules, and the settings of single sign-on.', cluster: 'the whole cluster',
+    reviewEffect: 'Allows {user} to export the cluster’s definitions, and to compare a file with them in a dry run. It allows no change, and reveals no secret.',
+    ownEffect: 'Makes {user} an owner of {service} on every machine that the rule selects, now or later. An owner deploys, restarts and disables the service, reads its logs, sets its own variables, runs commands in it, and backs it up.',
     slow: 'These nodes have not confirmed the change, and get it as soon as they respond:',
     exists: 'This rule exists already, and now has the expiry shown above.', expires: 'Expires', ttl: 'Expires after', never: 'never', unreachable: 'These nodes could not be reached, and will be updated when they return:',
   },
   ru: {
     title: 'Правила', about: 'Правило разрешает пользователю или участникам группы одно действие на некоторых машинах в дополнение к их роли.', none: 'Правил нет.', user: 'Пользователь или группа', action: 'Действие', account: 'Учётная запись', ports: 'Порты',
-    selects: 'Выбор', machines: 'Машины сейчас', warnings: 'Предупреждения', nodes: 'Узлы', labels: 'Метки', unit: 'Юнит', call: 'Метод', deploy: 'Сервис', runbook: 'Сценарий', add: 'Добавить правило', remove: 'Удалить', removeTitle: 'Удалить правило',
+    selects: 'Выбор', machines: 'Машины сейчас', warnings: 'Предупреждения', nodes: 'Узлы', labels: 'Метки', unit: 'Юнит', call: 'Метод', deploy: 'Сервис', own: 'Сервис', runbook: 'Сценарий', add: 'Добавить правило', remove: 'Удалить', removeTitle: 'Удалить правило',
     addEffect: 'Разрешает {user} действие {action} на всех машинах, которые правило выбирает сейчас или выберет позже.', removeEffect: 'Это правило больше не будет разрешать {user} действие {action}.', nowhere: 'Сейчас правило не выбирает ни одной машины.',
-    rightsEffect: 'Разрешает {user} видеть всех пользователей, группы, правила и настройки единого входа.',
+    rightsEffect: 'Разрешает {user} видеть всех пользователей, группы, правила и настройки единого входа.', cluster: 'весь кластер',
+    reviewEffect: 'Разрешает {user} выгружать описание кластера и сравнивать с ним файл в пробном запуске. Ничего менять и видеть секреты правило не позволяет.',
+    ownEffect: 'Делает {user} владельцем сервиса {service} на всех машинах, которые правило выбирает сейчас или выберет позже. Владелец развёртывает, перезапускает и отключает сервис, читает его логи, задаёт его переменные, выполняет в нём команды и делает резервные копии.',
     slow: 'Эти узлы не подтвердили изменение и получат его, как только ответят:',
     exists: 'Такое правило уже есть; его нынешний срок указан выше.', expires: 'Истекает', ttl: 'Срок действия', never: 'никогда', unreachable: 'Эти узлы недоступны и получат изменение, когда вернутся:',
   },
 });
 
-const kinds = ['unit', 'logs', 'run', 'runbook', 'shell', 'cp', 'forward', 'reboot', 'call', 'deploy', 'mute', 'audit', 'rights'];
+const kinds = ['unit', 'logs', 'run', 'runbook', 'shell', 'cp', 'forward', 'reboot', 'call', 'deploy', 'own', 'mute', 'audit', 'rights', 'review'];
+/** These apply to the whole cluster, and select no machines. */
+const clusterKinds = ['rights', 'review'];
 /** The actions that name what they act on, each with an example. */
-const objects: Record<string, string> = { unit: 'nginx', call: 'shop/*', deploy: 'shop', runbook: 'vacuum' };
+const objects: Record<string, string> = { unit: 'nginx', call: 'shop/*', deploy: 'shop', own: 'shop', runbook: 'vacuum' };
+const effects: Record<string, Parameters<typeof t>[0]> = { own: 'ownEffect', rights: 'rightsEffect', review: 'reviewEffect' };
 
+const selectionOf = ({ action, nodes, labels }: Rule) => (clusterKinds.includes(action) ? t('cluster') : machinesText({ nodes, labels }));
 const expiryOf = ({ expires }: Rule) => (expires ? dateAndTime(expires) : t('never'));
 
 type Change = Partial<Schemas['addRule']>;
@@ -56,13 +66,13 @@ export function Rules({ users }: { users: User[] }) {
   const remove = ({ id, user, action, machines }: Rule) =>
     askWithImpact({ title: t('removeTitle'), effect: t('removeEffect', { user, action }), nodes: machines, command: `p2p_admin allow rm ${id}`, verb: 'DELETE', target: path`/admin/rules/${id}`, done: changed });
   const columns: Column<Rule>[] = [
-    { id: 'user', title: t('user'), value: (rule) => rule.user, cell: (rule) => <>{rule.user}{rule.warnings.length > 0 && <span class="bad" aria-hidden="true"> ▲</span>}</> },
+    { id: 'user', title: t('user'), value: (rule) => rule.user, cell: (rule) => <>{rule.user}{rule.warnings.length > 0 && <span class="bad"> <WarningIcon /></span>}</> },
     { id: 'action', title: t('action'), value: (rule) => [rule.action, ...rule.ports].join(' ') },
     { id: 'as', title: t('account'), value: (rule) => rule.as },
-    { id: 'selects', title: t('selects'), value: (rule) => [...rule.nodes, ...rule.labels].join(' '), cell: (rule) => <><code>{rule.nodes.join(' ')}</code> {rule.labels.map((label) => <span key={label} class="chip">{label}</span>)}</> },
+    { id: 'selects', title: t('selects'), value: (rule) => [...rule.nodes, ...rule.labels].join(' '), cell: (rule) => <span class="cell-text">{selectionOf(rule)}</span> },
     { id: 'machines', title: t('machines'), value: (rule) => rule.machines.join(' '), cell: (rule) => <span class="wrap">{rule.machines.length > 0 ? <Names of={rule.machines} most={3} /> : '–'}</span> },
     { id: 'expires', title: t('expires'), value: (rule) => rule.expires ?? '', cell: expiryOf },
-    { id: 'warnings', title: t('warnings'), value: (rule) => rule.warnings.join('\n'), cell: (rule) => <span class={rule.warnings.length > 0 ? 'wrap long bad' : ''}><Sentence text={rule.warnings.map((warning) => `▲ ${warning}`).join('\n')} /></span> },
+    { id: 'warnings', title: t('warnings'), value: (rule) => rule.warnings.join('\n'), cell: (rule) => rule.warnings.map((warning) => <div key={warning}><span class="wrap long bad"><WarningIcon /> <Sentence text={warning} /></span></div>) },
   ];
   if (may('admin')) columns.push({ id: 'remove', title: '', value: () => '', cell: (rule) => <button type="button" class="danger" onClick={() => remove(rule)}>{t('remove')}</button> });
   return (
@@ -83,7 +93,7 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
   const [error, setError] = useState<unknown>(null);
   const { user, kind } = form;
   const takesAccount = ['run', 'shell', 'cp'].includes(kind);
-  const takesMachines = kind !== 'rights'; // it applies to the whole cluster
+  const takesMachines = !clusterKinds.includes(kind);
   const rule = {
     user,
     action: kind in objects ? `${kind}:${form.object.trim()}` : kind,
@@ -98,7 +108,7 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
     const options = [...optionsOf('node', rule.nodes), ...optionsOf('label', rule.labels), ...optionsOf('as', rule.as ? [rule.as] : []), ...optionsOf('port', rule.ports?.map(String) ?? []), ...optionsOf('expires', wordsOf(form.ttl))];
     ask({
       title: t('add'),
-      effect: `${t(takesMachines ? 'addEffect' : 'rightsEffect', { user, action: rule.action })} ${t('expires')}: ${expiryOf(planned)}.`,
+      effect: `${t(effects[kind] ?? 'addEffect', { user, action: rule.action, service: form.object.trim() })} ${t('expires')}: ${expiryOf(planned)}.`,
       warnings: machines.length > 0 ? warnings : [...warnings, t('nowhere')],
       nodes: takesMachines ? machines : [],
       command: ['p2p_admin allow', quoted(user), quoted(rule.action), ...options].join(' '),

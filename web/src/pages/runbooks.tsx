@@ -6,6 +6,7 @@ import { wordsOf } from '../globs.ts';
 import { type Plan, startJob } from '../jobs.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
+import { Back } from '../parts/icon.tsx';
 import { confirmPlan, useServiceCare } from '../parts/job_plan.tsx';
 import { useDocument, useEvery, useList } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -72,7 +73,7 @@ export function RunbookPage({ name }: { name: string }) {
   useEvery(interval, refresh);
   return (
     <>
-      <p><a href={link(['runbooks'])}>← {t('title')}</a></p>
+      <Back href={link(['runbooks'])}>{t('title')}</Back>
       <h1>{name}</h1>
       <Problems of={{ runbook: name }} />
       {error !== null && <ProblemBox error={error} />}

@@ -19,14 +19,12 @@ const t = texts({
     hint: "The shell's output is recorded. Without an account, it runs as the node's user, inside the node's sandbox. Going to another page closes it.",
     connecting: 'Connecting …', open: 'Connected. The output is recorded. Ctrl+F6 moves the focus out of the terminal.', reconnecting: 'The connection was lost. Reconnecting for up to 10 minutes …', closing: 'Closing …', closed: 'The shell was closed.',
     left: 'The node cannot be reached. The shell ends within 10 minutes.', lost: 'The node cannot be reached. Your last keystrokes may not have arrived.', exited: 'The shell exited with status {status}.', failed: 'Not connected.',
-    loggedOut: 'The shell has ended together with your login.',
   },
   ru: {
     role: 'Для терминала нужна роль admin или правило для этой машины.', account: 'Учётная запись', start: 'Открыть терминал', attach: 'Подключиться к открытому', close: 'Закрыть терминал', replay: 'Запись', terminal: 'Терминал',
     hint: 'Вывод записывается. Без учётной записи оболочка работает от имени узла, в его песочнице. Переход на другую страницу закрывает её.',
     connecting: 'Подключение …', open: 'Подключено. Вывод записывается. Ctrl+F6 выводит фокус из терминала.', reconnecting: 'Связь потеряна. Повторное подключение, до 10 минут …', closing: 'Закрытие …', closed: 'Терминал закрыт.',
     left: 'Узел недоступен. Оболочка завершится в течение 10 минут.', lost: 'Узел недоступен. Последние нажатия клавиш могли не дойти.', exited: 'Оболочка завершилась с кодом {status}.', failed: 'Нет подключения.',
-    loggedOut: 'Оболочка завершилась вместе с вашим входом.',
   },
 });
 

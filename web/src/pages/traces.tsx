@@ -1,6 +1,7 @@
 // The last calls of all nodes, and one of them with all that it called.
 import { path, type Schemas } from '../api.ts';
 import { CommandLine } from '../parts/copy.tsx';
+import { Back } from '../parts/icon.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
@@ -55,7 +56,7 @@ export function TracePage({ id }: { id: string }) {
   const rows = placed(trace.data?.spans ?? []);
   return (
     <>
-      <p><a href={link(['traces'])}>← {t('back')}</a></p>
+      <Back href={link(['traces'])}>{t('back')}</Back>
       <h1>{t('one')} <code>{id}</code></h1>
       {trace.error !== null && <ProblemBox error={trace.error} />}
       {trace.data && rows.length === 0 && <Empty title={t('forgotten')} />}

@@ -7,6 +7,7 @@ import { type JobNode, type Plan, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { CancelButton, ConnectionNote, useJob } from '../parts/followed_job.tsx';
+import { Back } from '../parts/icon.tsx';
 import { confirmPlan } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
@@ -128,7 +129,7 @@ export function UnitPage({ name }: { name: string }) {
   const hints = new Set(rows.map((row) => (row.problem as { hint?: string } | undefined)?.hint).filter(Boolean));
   return (
     <>
-      <p><a href={link(['units'])}>← {t('all')}</a></p>
+      <Back href={link(['units'])}>{t('all')}</Back>
       <h1>{name}</h1>
       {changeable?.size === 0 && <p class="note warn">{t(readable?.size === 0 ? 'looks' : 'role')}</p>}
       <form class="call" onSubmit={(event) => event.preventDefault()}>

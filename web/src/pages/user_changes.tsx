@@ -2,6 +2,7 @@
 import { path, type Schemas, send } from '../api.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { WarningIcon } from '../parts/icon.tsx';
 import { asChosen, stopsCopies } from '../parts/impact.ts';
 import { Names } from '../parts/names.tsx';
 import { Sentence } from '../parts/sentence.tsx';
@@ -92,7 +93,7 @@ export function OutcomeNote({ text, response: { warnings = [], unreachable = [],
   return (
     <div class={warnings.length > 0 || unreachable.length > 0 || left?.length ? 'note warn' : 'note ok'} role="status">
       <b>{text}</b>
-      {warnings.map((warning) => <p key={warning}>▲ <Sentence text={warning} /></p>)}
+      {warnings.map((warning) => <p key={warning}><WarningIcon /> <Sentence text={warning} /></p>)}
       {unreachable.length > 0 && <p>{t(slow ? 'slow' : 'unreachable')} <Names of={unreachable} /></p>}
       <LeftBehind items={left} />
     </div>

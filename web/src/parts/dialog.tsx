@@ -3,9 +3,12 @@ import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
+import { forgetAtLogout } from '../live.ts';
 import { Sentence } from '../parts/sentence.tsx';
 import { texts } from '../texts.ts';
+import { ClusterTitle } from './cluster_title.tsx';
 import { CommandLine } from './copy.tsx';
+import { WarningIcon } from './icon.tsx';
 import { ProblemBox } from './problem.tsx';
 
 const t = texts({
@@ -36,6 +39,7 @@ export interface Act {
   run: (form: FormData) => Promise<unknown>;
 }
 const asked = signal<Act | null>(null);
+forgetAtLogout(asked);
 export const isAsked = (act: Act): boolean => asked.value === act;
 export function ask(act: Act): void {
   asked.value = act;
@@ -55,6 +59,7 @@ export function Dialog({ title, onClose, children }: { title: string; onClose?: 
   };
   return (
     <dialog ref={element} aria-labelledby="dialog-title" onCancel={cancel}>
+      <ClusterTitle />
       <h2 id="dialog-title">{title}</h2>
       {children}
     </dialog>
@@ -97,7 +102,7 @@ function Asked({ act }: { act: Act }) {
       <form onSubmit={run}>
         <p>{act.effect}</p>
         {act.lead}
-        {act.warnings?.map((warning) => <p key={warning} class="note bad" role="alert">▲ <Sentence text={warning} /></p>)}
+        {act.warnings?.map((warning) => <p key={warning} class="note bad" role="alert"><WarningIcon /> <Sentence text={warning} /></p>)}
         {n > 0 && <p>{t('nodes', { n, names: act.nodes.join(', ') })}</p>}
         {act.details}
         {act.mayKeepAvailable && <p><label><input type="checkbox" name="keep_available" checked={keeps} onChange={(event) => setKeeps(event.currentTarget.checked)} /> {t('keep')}</label></p>}

@@ -2,6 +2,7 @@
 import { factText, isDiskUsage, type MachineFacts } from '../facts.ts';
 import { texts } from '../texts.ts';
 import { percent } from '../units.ts';
+import { WarningIcon } from './icon.tsx';
 
 const t = texts({ en: { stale: 'stale' }, ru: { stale: 'устарело' } });
 
@@ -12,7 +13,7 @@ export function Meter({ value }: { value: number | null | undefined }) {
 }
 
 export function StaleMark({ why }: { why: string | undefined }) {
-  return why === undefined ? null : <small class="warn" title={why}> ▲ {t('stale')}</small>;
+  return why === undefined ? null : <small class="warn" title={why}> <WarningIcon /> {t('stale')}</small>;
 }
 
 export function FactValue({ machine, name }: { machine: MachineFacts | undefined; name: string }) {

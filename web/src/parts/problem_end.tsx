@@ -1,5 +1,6 @@
 // Says that a page's problems have ended. Leaving the list is not enough: a silent machine reports nothing, and a reload
 // discards the results of health checks.
+import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import { get, path, type Schemas } from '../api.ts';
@@ -25,7 +26,12 @@ async function hasPassed({ scope, nodes }: Reported): Promise<boolean> {
   return copies.every(({ node_id, status, health }) => !nodes.includes(node_id) || (status === 'running' && health?.state !== 'unchecked' && health?.state !== 'unhealthy'));
 }
 
-export function ProblemEnd({ former, text = t('ended') }: { former: Reported[]; text?: string | undefined }) {
+/** `doubt`: why the end is not certain; empty while that is being checked, and null once the end is confirmed. */
+export type EndView = (doubt: string | null) => VNode | null;
+
+const note: EndView = (doubt) => (doubt === '' ? null : <p class={doubt ? 'note warn' : 'note ok'} aria-live="polite">{doubt ?? t('ended')}</p>);
+
+export function ProblemEnd({ former, view = note }: { former: Reported[]; view?: EndView | undefined }) {
   const [isConfirmed, setConfirmed] = useState<boolean | null>(null);
   useEffect(() => {
     let isShown = true;
@@ -41,7 +47,7 @@ export function ProblemEnd({ former, text = t('ended') }: { former: Reported[]; 
       isShown = false;
     };
   }, []);
-  if (isConfirmed === null) return null;
-  const state = hasBlindSpot(new Set(former.flatMap((row) => row.nodes))) ? 'blind' : isConfirmed ? 'ended' : 'unchecked';
-  return <p class={state === 'ended' ? 'note ok' : 'note warn'} aria-live="polite">{state === 'ended' ? text : t(state)}</p>;
+  if (isConfirmed === null) return view('');
+  if (hasBlindSpot(new Set(former.flatMap((row) => row.nodes)))) return view(t('blind'));
+  return view(isConfirmed ? null : t('unchecked'));
 }

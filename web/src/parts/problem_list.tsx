@@ -1,27 +1,31 @@
-// The problems of the cluster, or of one machine, service or runbook, each with its cause and what helps.
+// The problems of the cluster, or of one machine, service or runbook, with what helps. Those with one cause share a row.
+import { type IconNode, OctagonAlert, TriangleAlert } from 'lucide';
+import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import './problem_list.css';
 import { groupsBy } from '../groups.ts';
-import { concerns, followProblems, hrefOf, loadProblems, type Reported, reported, reportError, type Subject } from '../problems.ts';
+import type { ProblemGroup } from '../problem_groups.ts';
+import { concerns, followProblems, groupsOf, hrefOf, loadProblems, type Reported, reported, reportError, type Subject } from '../problems.ts';
 import type { Done } from '../repairs.tsx';
 import { link } from '../route.ts';
 import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import { dateAndTime } from '../units.ts';
 import { CommandLine } from './copy.tsx';
+import { Icon } from './icon.tsx';
 import { Names } from './names.tsx';
 import { ProblemActions } from './problem_actions.tsx';
-import { ProblemEnd } from './problem_end.tsx';
+import { type EndView, ProblemEnd } from './problem_end.tsx';
 import { Sentence } from './sentence.tsx';
 
 const t = texts({
   en: {
-    problems: 'Problems', problem: 'Problem', warning: 'Warning', more: 'and {n} more', remedy: 'What to do', muted: 'Muted until {time}:', mutes: 'Mutes',
+    problems: 'Problems', problem: 'Problem', warning: 'Warning', more: 'and {n} more', remedy: 'What to do', muted: 'Muted until {time}:', mutes: 'Mutes', effects: 'As a result',
     unread: 'The list of problems could not be read: {why}',
   },
   ru: {
-    problems: 'Проблемы', problem: 'Проблема', warning: 'Предупреждение', more: 'и ещё {n}', remedy: 'Что делать', muted: 'Заглушено до {time}:', mutes: 'Заглушённые машины',
+    problems: 'Проблемы', problem: 'Проблема', warning: 'Предупреждение', more: 'и ещё {n}', remedy: 'Что делать', muted: 'Заглушено до {time}:', mutes: 'Заглушённые машины', effects: 'Как следствие',
     unread: 'Не удалось получить список проблем: {why}',
   },
 });
@@ -33,74 +37,138 @@ const headlines = {
     service_not_running: 'Copy is down', service_update_failed: 'Failed update', service_unhealthy: 'Failed health check', service_restarting: 'Repeated restarts',
     service_runs_nowhere: 'Service is down', copies_missing: 'Too few copies', service_versions_differ: 'Different versions',
     scheduled_run_failed: 'Unsuccessful scheduled run', schedule_blocked: 'Blocked schedule', receiver_failing: 'Undelivered notifications', no_majority: 'No majority of coordinators',
+    service_raised: 'Raised by a service', health_warning: 'Warning of a health check', method_failing: 'Failing method', limit_without_controller: 'Limits are not enforced',
+    not_started_at_boot: 'Not started at boot', security_updates_left_out: 'Security updates were left out', releases_differ: 'Different releases',
   },
   ru: {
     node_missing: 'Машина недоступна', node_silent: 'Машина не отвечает', node_draining: 'Машина выведена', unit_failed: 'Сбой юнита', disk_full: 'Диск заполнен', inodes_full: 'Мало свободных inode',
     service_not_running: 'Копия не работает', service_update_failed: 'Обновление не удалось', service_unhealthy: 'Копия неисправна', service_restarting: 'Частые перезапуски',
     service_runs_nowhere: 'Сервис нигде не работает', copies_missing: 'Не хватает копий', service_versions_differ: 'Версии различаются',
     scheduled_run_failed: 'Запуск по расписанию не удался', schedule_blocked: 'Расписание не выполняется', receiver_failing: 'Уведомления не доходят', no_majority: 'Нет большинства координаторов',
+    service_raised: 'Сообщение сервиса', health_warning: 'Предупреждение проверки', method_failing: 'Сбои метода', limit_without_controller: 'Лимиты не действуют',
+    not_started_at_boot: 'Нет запуска при загрузке', security_updates_left_out: 'Пропущены обновления безопасности', releases_differ: 'Выпуски различаются',
   },
 };
 const headline = texts(headlines);
 const hasHeadline = (code: string): code is keyof typeof headlines.en => Object.hasOwn(headlines.en, code);
 
-const shownAtFirst = 5;
-const keyOf = (row: Reported) => JSON.stringify([row.code, row.subject, row.scope, row.nodes]);
+const shownRows = 5;
+const shownLines = 3;
+const keyOf = (row: Reported) => JSON.stringify([row.code, row.subject, row.scope, row.nodes, row.text.replace(/\d/g, '')]);
 
-function Entry({ row, node, done }: { row: Reported; node: string | undefined; done: Done }) {
+/** The frame of a row in a `ProblemList`. With `href`, it is a region that its linked title names. */
+export function ProblemRow({ level, icon, title, remark, href, children }: { level: 'bad' | 'warn'; icon?: IconNode; title: string; remark?: ComponentChildren; href?: string; children: ComponentChildren }) {
+  return (
+    <li class={level}>
+      <Icon of={icon ?? (level === 'bad' ? OctagonAlert : TriangleAlert)} />
+      <div role={href ? 'region' : undefined} aria-label={href && title}>
+        <h2>{href ? <a href={href}>{title}</a> : title} {remark && <small>{remark}</small>}</h2>
+        {children}
+      </div>
+    </li>
+  );
+}
+
+/** The first `most` list items, and the others on request. */
+export function Lines({ most, children: items }: { most: number; children: ComponentChildren[] }) {
+  const [showsAll, setShowsAll] = useState(false);
+  return (
+    <>
+      <ul>{showsAll ? items : items.slice(0, most)}</ul>
+      {!showsAll && items.length > most && <button type="button" class="small" onClick={() => setShowsAll(true)}>{t('more', { n: items.length - most })}</button>}
+    </>
+  );
+}
+
+function Line({ row, node, done }: { row: Reported; node?: string | undefined; done: Done }) {
   const nodes = node && row.nodes.includes(node) ? [node] : row.nodes;
   const text = <Sentence text={row.short_text ?? row.text} />;
   const href = hrefOf(row);
   return (
-    <li class={row.severity}>
-      <b>{hasHeadline(row.code) ? headline(row.code) : t(row.severity)}</b>
+    <li>
       <p lang="en">{href === location.hash ? text : <a href={href}>{text}</a>}</p>
       {groupsBy(nodes.filter((id) => row.muted?.[id]), (id) => row.muted![id]!).map(([until, ids]) => (
         <p key={until} class="mute">{t('muted', { time: dateAndTime(until) })} <Names of={ids} />. {may('admin') && <a href={link(['notifications'])}>{t('mutes')}</a>}</p>
       ))}
       <ProblemActions row={row} nodes={nodes} done={done} />
-      <details>
-        <summary>{t('remedy')}</summary>
-        <p lang="en"><Sentence text={row.remedy ?? ''} /></p>
-        <CommandLine command={row.hint} />
-      </details>
     </li>
   );
 }
 
-export function ProblemList({ rows, node }: { rows: Reported[]; node?: string | undefined }) {
+/** What follows from a group's causes, without the buttons that those have already. */
+export function Effects({ of: { causes, effects }, node, done }: { of: ProblemGroup; node?: string | undefined; done: Done }) {
+  const isOffered = (row: Reported, action: string) => causes.some((cause) => cause.scope.service === row.scope.service && cause.actions?.includes(action));
+  if (effects.length === 0) return null;
+  return (
+    <div class="effects">
+      <small>{t('effects')}</small>
+      <Lines most={shownLines}>
+        {effects.map((row) => <Line key={keyOf(row)} row={{ ...row, actions: (row.actions ?? []).filter((action) => !isOffered(row, action)) }} node={node} done={done} />)}
+      </Lines>
+    </div>
+  );
+}
+
+export function Remedies({ of: { causes, effects } }: { of: ProblemGroup }) {
+  return (
+    <details>
+      <summary>{t('remedy')}</summary>
+      {groupsBy([...causes, ...effects], (row) => row.remedy ?? '').map(([remedy, [first]]) => (
+        <div key={remedy}>
+          <p lang="en"><Sentence text={remedy} /></p>
+          <CommandLine command={first!.hint} />
+        </div>
+      ))}
+    </details>
+  );
+}
+
+export function GroupRow({ group, node, done }: { group: ProblemGroup; node?: string | undefined; done: Done }) {
+  const { code, severity } = group.causes[0]!;
+  const subjects = [...new Set(group.causes.flatMap(({ scope, nodes }) => scope.service ?? scope.runbook ?? scope.receiver ?? nodes))];
+  return (
+    <ProblemRow level={severity === 'warning' ? 'warn' : 'bad'} title={hasHeadline(code) ? headline(code) : t(severity)} remark={group.causes.length > 1 && <Names of={subjects} most={6} />}>
+      <Lines most={severity === 'warning' ? 1 : shownLines}>{group.causes.map((row) => <Line key={keyOf(row)} row={row} node={node} done={done} />)}</Lines>
+      <Effects of={group} node={node} done={done} />
+      <Remedies of={group} />
+    </ProblemRow>
+  );
+}
+
+/** `rows` makes the rows, and gives their buttons the function that reports a repair. */
+export function ProblemList({ rows }: { rows: (done: Done) => ComponentChildren[] }) {
   const [showsAll, setShowsAll] = useState(false);
   const [outcome, setOutcome] = useState('');
   useEffect(() => {
     if (reported.value) void loadProblems(); // a message may be newer than the list
   }, []);
-  const done = (sentence: string) => {
+  const all = rows((sentence) => {
     setOutcome(sentence);
     followProblems();
-  };
-  const shown = showsAll ? rows : rows.slice(0, shownAtFirst);
+  });
+  const shown = showsAll ? all : all.slice(0, shownRows);
   return (
     <>
       {reportError.value !== null && <p class="note bad"><Sentence text={t('unread', { why: reportError.value })} /></p>}
       {outcome && <p class="note" role="status">{outcome}</p>}
-      {rows.length > 0 && (
+      {all.length > 0 && (
         <ul class="problems" aria-label={t('problems')}>
-          {shown.map((row) => <Entry key={keyOf(row)} row={row} node={node} done={done} />)}
+          {shown}
+          {all.length > shown.length && <li class="rest"><button type="button" onClick={() => setShowsAll(true)}>{t('more', { n: all.length - shown.length })}</button></li>}
         </ul>
       )}
-      {rows.length > shown.length && <p><button type="button" onClick={() => setShowsAll(true)}>{t('more', { n: rows.length - shown.length })}</button></p>}
     </>
   );
 }
 
 /** Says when the last of `rows` has ended; null if there has been none. */
-export function useProblemEnd(rows: Reported[], { node, text }: { node?: string | undefined; text?: string }) {
+export function useProblemEnd(rows: Reported[], { node, view }: { node?: string | undefined; view?: EndView }) {
   const seen = useRef(new Map<string, Reported>()).current; // by service
   for (const row of rows) {
     const key = row.scope.machine ? (row.scope.service ?? '') : '';
     seen.set(key, { ...row, nodes: node ? [node] : [...new Set([...(seen.get(key)?.nodes ?? []), ...row.nodes])] });
   }
-  return rows.length === 0 && seen.size > 0 && reportError.value === null ? <ProblemEnd former={[...seen.values()]} text={text} /> : null;
+  return rows.length === 0 && seen.size > 0 && reportError.value === null ? <ProblemEnd former={[...seen.values()]} view={view} /> : null;
 }
 
 /** `shown`: an action for which the page has a button of its own. */
@@ -109,7 +177,7 @@ export function Problems({ of: subject, shown }: { of: Subject; shown?: string }
   const end = useProblemEnd(rows, subject);
   return (
     <>
-      <ProblemList rows={rows} node={subject.node} />
+      <ProblemList rows={(done) => groupsOf(rows).map((group) => <GroupRow key={group.key} group={group} node={subject.node} done={done} />)} />
       {end}
     </>
   );

@@ -1,5 +1,6 @@
 // Asks before a machine is removed, with the node's warnings about the services, hubs and records that leave with it.
 import { post, type Schemas } from '../api.ts';
+import { variableText } from '../selection_text.ts';
 import { texts } from '../texts.ts';
 import { type Act, ask } from './dialog.tsx';
 import { stopsCopies } from './impact.ts';
@@ -24,7 +25,7 @@ export async function askToRemove(act: Act): Promise<void> {
   const warnings = [
     ...(plan.warnings ?? []),
     ...[plan.hub_loss, ...plan.records].flatMap((loss) => loss?.message ?? []),
-    ...(plan.secrets_to_replace ? [`${t('secrets')} ${plan.secrets_to_replace.join('; ')}`] : []),
+    ...(plan.secrets_to_replace ? [`${t('secrets')} ${plan.secrets_to_replace.map(variableText).join('; ')}`] : []),
     ...(plan.secrets_unknown ? [t('secretsUnknown')] : []),
   ];
   ask({ danger: true, mayKeepAvailable: stopsCopies(plan), ...act, warnings });
