@@ -24,7 +24,7 @@ export function findFlaws() {
     'raw backtick': /`/,
     'raw fact key': /\b(os|disks|units|reboot|updates|memory|cpu)\.[a-z/]|\bboot_time\b/,
     'raw pattern': /\][+*{]|\\[dw]|=\*|\* \* \*/,
-    'flag instead of words': /(^|\s)--(node|label|where|tag|role)\b/,
+    'flag instead of words': /(^|\s)--(node|label|where|tag|role) /,
     'missing value': /\{\w+\}|\bundefined\b|\bNaN\b|\[object /,
   };
   const texts = document.createTreeWalker(root, NodeFilter.SHOW_TEXT);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { findFlaws } from './flaws.mjs';
-import { axe, button, checkLook, close, open, tile } from './page.mjs';
+import { api, axe, button, checkLook, close, open, tile } from './page.mjs';
 
 const now = new Date().toISOString();
 const machine = (node_id, services, status = 'alive') =>
@@ -108,11 +108,9 @@ test('a picture that leaves out machines says how many of them need attention', 
 
 test('the title is in the header, the tab and a question, stays text, and is readable in any colour', async () => {
   const page = await open('nodes/alone');
-  const title = '<b>production</b> in the west, with a long name';
-  let shown = {};
-  await page.route('**/cluster/title', (route) => route.fulfill({ json: shown }));
+  const title = '<b>production</b> in the far north-west';
   for (const [color, rgb] of [['#ffff00', 'rgb(255, 255, 0)'], ['#000000', 'rgb(0, 0, 0)'], ['#777777', 'rgb(119, 119, 119)']]) {
-    shown = { title, color };
+    await api(page, 'POST', '/cluster/title', { title, color });
     await page.waitForFunction((wanted) => [...document.querySelectorAll('header bdi')].some((one) => getComputedStyle(one).backgroundColor === wanted), rgb);
     for (const colorScheme of ['dark', 'light']) {
       await page.emulateMedia({ colorScheme });
@@ -127,7 +125,7 @@ test('the title is in the header, the tab and a question, stays text, and is rea
   await page.getByRole('dialog').getByText(title).waitFor();
   await checkLook(page, 'title');
   await page.keyboard.press('Escape');
-  shown = {};
+  await api(page, 'DELETE', '/cluster/title');
   await page.locator('header bdi').waitFor({ state: 'detached' });
   assert.equal(await page.title(), 'alone · Nodes · P2P Admin');
   await close(page);

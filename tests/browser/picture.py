@@ -55,6 +55,7 @@ def cluster() -> Iterator[list[Node]]:
         for name in PLACEMENT:
             nodes.append(stack.enter_context(contextlib.closing(start_node(folders, name, nodes[0] if nodes else None))))
         until(lambda: nodes[0].get("/cluster/status").json["live_nodes"] == len(nodes), "all nodes are there", 60)
+        assert nodes[0].post("/cluster/title", {"title": "production", "color": "#6d28d9"}).status == 200
         yield nodes
 
 

@@ -52,6 +52,7 @@ def fill(net):
     (control.home / "verify.sh").write_text(SCRIPT)
     (control.home / "payment_reconciliation").mkdir()
     (control.home / "payment_reconciliation/main.py").write_text("BROKEN = False" + SERVICE)
+    control.run("title", "set", "production", "--color", "purple")
     control.run("label", WEB, "env=production", "team=checkout-and-payments")
     control.run("var", "set", f"DATABASE_URL=postgresql://{OFF}:5432/payments", "--for", "payment_reconciliation", *both)
     control.run("deploy", "payment_reconciliation", "--healthy-for", "0s", *both)

@@ -15,13 +15,15 @@ export interface Copy {
 
 type Machine = Pick<Schemas['Node'], 'node_id' | 'status' | 'state' | 'services'>;
 type Service = Pick<Schemas['Service'], 'name' | 'status' | 'nodes' | 'failures'>;
-type Problem = Pick<Schemas['ClusterProblem'], 'severity' | 'code' | 'scope' | 'nodes'>;
+type Problem = Pick<Schemas['ClusterProblem'], 'severity' | 'kind' | 'code' | 'scope' | 'nodes'>;
 
 export const rankOf = (state: CopyState): number => copyStates.indexOf(state);
 export const needsAttention = ({ state }: { state: CopyState }): boolean => state !== 'running' && state !== 'starting';
 
 const collator = new Intl.Collator(undefined, { numeric: true });
 const statesOfCodes: Record<string, CopyState> = { service_not_running: 'down', service_unhealthy: 'unhealthy', service_waiting: 'pending' };
+/** Other warnings, such as a limit that is not enforced, say nothing about how a copy works. */
+const kindsOfHealth = ['health', 'timer', 'method'];
 
 /** All copies, the worst first. `problems`: null if they could not be read; then no copy is known to be well. */
 export function copiesOf(machines: Machine[], services: Service[], problems: Problem[] | null): Copy[] {
@@ -34,8 +36,10 @@ export function copiesOf(machines: Machine[], services: Service[], problems: Pro
     if (status === 'starting') for (const node of nodes) note(node, name, 'starting');
     for (const node of Object.keys(failures)) note(node, name, 'failed');
   }
-  for (const { severity, code, scope, nodes } of problems ?? [])
-    if (scope.service && scope.machine) for (const node of nodes) note(node, scope.service, severity === 'warning' ? 'warning' : (statesOfCodes[code] ?? 'degraded'));
+  for (const { severity, kind, code, scope, nodes } of problems ?? []) {
+    if (!scope.service || !scope.machine || (severity === 'warning' && !kindsOfHealth.includes(kind))) continue;
+    for (const node of nodes) note(node, scope.service, severity === 'warning' ? 'warning' : (statesOfCodes[code] ?? 'degraded'));
+  }
   const silent = new Set(problems?.filter(({ code }) => code === 'node_silent').flatMap((row) => row.nodes));
   for (const { node_id, status, services: offered } of machines) {
     const isHeard = problems !== null && status === 'alive' && !silent.has(node_id);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { copiesOf, tilesOf } from '../src/placement.ts';
 
 const machine = (node_id: string, services: string[], status: 'alive' | 'dead' = 'alive') => ({ node_id, services, status, state: 'ready' });
-const problem = (code: string, service: string, nodes: string[], machine = true) => ({ severity: 'problem' as const, code, scope: { machine, service }, nodes });
+const problem = (code: string, service: string, nodes: string[], machine = true) => ({ severity: 'problem' as const, kind: '', code, scope: { machine, service }, nodes });
 const lines = (...given: Parameters<typeof copiesOf>) => copiesOf(...given).map(({ service, node, state }) => `${service} ${node} ${state}`);
 
 test('each copy has the worst state that is known of it', () => {
@@ -12,6 +12,11 @@ test('each copy has the worst state that is known of it', () => {
   const services = [{ name: 'shop', status: 'running' as const, nodes: ['a', 'b'], failures: { c: 'no database' } }];
   const problems = [problem('timer_failing', 'shop', ['b']), problem('service_unhealthy', 'shop', ['b']), problem('service_not_running', 'shop', ['c', 'e'])];
   assert.deepEqual(lines(machines, services, problems), ['shop c failed', 'shop e down', 'shop b unhealthy', 'shop d unknown', 'shop a running']);
+});
+
+test('only a warning about its work marks a copy', () => {
+  const warning = (kind: string, service: string) => ({ ...problem('any', service, ['a']), severity: 'warning' as const, kind });
+  assert.deepEqual(lines([machine('a', ['blog', 'shop'])], [], [warning('limit', 'blog'), warning('method', 'shop')]), ['shop a warning', 'blog a running']);
 });
 
 test('the coordinator that reports a problem of the cluster gets no copy from it', () => {

@@ -75,7 +75,7 @@ export function Api() {
 function Route({ entry, description }: { entry: Entry; description: Description }) {
   const [open, setOpen] = useState(false);
   return (
-    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details class="operation" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
         <code>{entry.verb} {entry.path}</code> <span><Sentence text={entry.operation.summary ?? ''} /></span>
       </summary>

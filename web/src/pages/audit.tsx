@@ -104,7 +104,7 @@ function Viewer() {
   const options = filters.filter((name) => asked[name]).map((name) => `--${name} ${quoted(asked[name])}`);
   return (
     <>
-      <form class="row" onSubmit={show}>
+      <form class="row filters" onSubmit={show}>
         {filters.map((name) => (
           <label key={name}>
             {t(name)} <input class="word" value={typed[name]} placeholder={placeholders[name]} aria-describedby="filter-hint" onInput={(event) => setTyped({ ...typed, [name]: event.currentTarget.value })} />

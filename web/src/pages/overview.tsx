@@ -42,19 +42,19 @@ export function Overview() {
         </div>
         <MachineMap copies={copies} />
         <ServiceList totals={totals} copies={copies} />
+        <section class="traffic">
+          <h2>{t('traffic')}</h2>
+          <TrafficChart
+            label={`${t('rate')}, ${t('errors')}, ${t('latency')}`}
+            seconds={120}
+            lines={[
+              { label: t('rate'), unit: '1/s', colour: '#2f6feb' },
+              { label: t('errors'), unit: '1/s', colour: '#cf222e' },
+              { label: t('latency'), unit: 'ms', colour: '#bc6c00' },
+            ]}
+          />
+        </section>
       </div>
-      <section>
-        <h2>{t('traffic')}</h2>
-        <TrafficChart
-          label={`${t('rate')}, ${t('errors')}, ${t('latency')}`}
-          seconds={120}
-          lines={[
-            { label: t('rate'), unit: '1/s', colour: '#2f6feb' },
-            { label: t('errors'), unit: '1/s', colour: '#cf222e' },
-            { label: t('latency'), unit: 'ms', colour: '#bc6c00' },
-          ]}
-        />
-      </section>
       <section>
         <h2>{t('events')}</h2>
         {events.value.length === 0 && <p class="mute">{t('quiet')}</p>}

@@ -10,7 +10,7 @@ export function Names({ of: names, most = 8 }: { of: string[]; most?: number }) 
   if (showsAll || names.length <= most) return <>{names.join(', ')}</>;
   return (
     <>
-      {names.slice(0, most).join(', ')} <button type="button" class="small" onClick={() => setShowsAll(true)}>{t('more', { n: names.length - most })}</button>
+      {names.slice(0, most).join(', ')} <button type="button" class="quiet" onClick={() => setShowsAll(true)}>{t('more', { n: names.length - most })}</button>
     </>
   );
 }

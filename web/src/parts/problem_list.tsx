@@ -10,7 +10,7 @@ import { concerns, followProblems, groupsOf, hrefOf, loadProblems, type Reported
 import type { Done } from '../repairs.tsx';
 import { link } from '../route.ts';
 import { may } from '../session.ts';
-import { texts } from '../texts.ts';
+import { number, texts } from '../texts.ts';
 import { dateAndTime } from '../units.ts';
 import { CommandLine } from './copy.tsx';
 import { Icon } from './icon.tsx';
@@ -54,10 +54,11 @@ const hasHeadline = (code: string): code is keyof typeof headlines.en => Object.
 
 const shownRows = 5;
 const shownLines = 3;
+const shownSubjects = 5;
 const keyOf = (row: Reported) => JSON.stringify([row.code, row.subject, row.scope, row.nodes, row.text.replace(/\d/g, '')]);
 
 /** The frame of a row in a `ProblemList`. With `href`, it is a region that its linked title names. */
-export function ProblemRow({ level, icon, title, remark, href, children }: { level: 'bad' | 'warn'; icon?: IconNode; title: string; remark?: ComponentChildren; href?: string; children: ComponentChildren }) {
+export function ProblemRow({ level, icon, title, remark, href, children }: { level: 'bad' | 'warn'; icon?: IconNode; title: string; remark?: string | false; href?: string; children: ComponentChildren }) {
   return (
     <li class={level}>
       <Icon of={icon ?? (level === 'bad' ? OctagonAlert : TriangleAlert)} />
@@ -75,7 +76,7 @@ export function Lines({ most, children: items }: { most: number; children: Compo
   return (
     <>
       <ul>{showsAll ? items : items.slice(0, most)}</ul>
-      {!showsAll && items.length > most && <button type="button" class="small" onClick={() => setShowsAll(true)}>{t('more', { n: items.length - most })}</button>}
+      {!showsAll && items.length > most && <button type="button" class="quiet" onClick={() => setShowsAll(true)}>{t('more', { n: items.length - most })}</button>}
     </>
   );
 }
@@ -127,7 +128,7 @@ export function GroupRow({ group, node, done }: { group: ProblemGroup; node?: st
   const { code, severity } = group.causes[0]!;
   const subjects = [...new Set(group.causes.flatMap(({ scope, nodes }) => scope.service ?? scope.runbook ?? scope.receiver ?? nodes))];
   return (
-    <ProblemRow level={severity === 'warning' ? 'warn' : 'bad'} title={hasHeadline(code) ? headline(code) : t(severity)} remark={group.causes.length > 1 && <Names of={subjects} most={6} />}>
+    <ProblemRow level={severity === 'warning' ? 'warn' : 'bad'} title={hasHeadline(code) ? headline(code) : t(severity)} remark={group.causes.length > 1 && (subjects.length > shownSubjects ? number(group.causes.length) : subjects.join(', '))}>
       <Lines most={severity === 'warning' ? 1 : shownLines}>{group.causes.map((row) => <Line key={keyOf(row)} row={row} node={node} done={done} />)}</Lines>
       <Effects of={group} node={node} done={done} />
       <Remedies of={group} />
@@ -154,7 +155,7 @@ export function ProblemList({ rows }: { rows: (done: Done) => ComponentChildren[
       {all.length > 0 && (
         <ul class="problems" aria-label={t('problems')}>
           {shown}
-          {all.length > shown.length && <li class="rest"><button type="button" onClick={() => setShowsAll(true)}>{t('more', { n: all.length - shown.length })}</button></li>}
+          {all.length > shown.length && <li class="rest"><button type="button" class="quiet" onClick={() => setShowsAll(true)}>{t('more', { n: all.length - shown.length })}</button></li>}
         </ul>
       )}
     </>

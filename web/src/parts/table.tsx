@@ -1,12 +1,14 @@
 // A table that sorts by each column and filters by the text in the header of the page. Both are in the address. It
 // renders one page of rows at a time, since a browser needs seconds to lay out a thousand. Where the columns do not fit, each
 // row becomes a card, with the first column as its heading.
+import { Download } from 'lucide';
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { parameter, route, setParameters } from '../route.ts';
 import { csv, download } from '../table_file.ts';
 import { texts } from '../texts.ts';
+import { Icon } from './icon.tsx';
 import { Empty } from './problem.tsx';
 import { useTableLayout } from './table_layout.ts';
 
@@ -105,7 +107,7 @@ export function Table<Row>(props: {
       {(pager || props.file) && (
         <div class="row">
           {pager}
-          {props.file && <button type="button" class="small" onClick={save}>{t('save')}</button>}
+          {props.file && <button type="button" class="quiet" onClick={save}><Icon of={Download} /> {t('save')}</button>}
         </div>
       )}
     </>

@@ -42,7 +42,7 @@ function CopyChip({ copy }: { copy: Copy }) {
 }
 
 function More({ n, show }: { n: number; show: () => void }) {
-  return n > 0 ? <li><button type="button" class="chip" onClick={show}>{t('more', { n })}</button></li> : null;
+  return n > 0 ? <li><button type="button" class="quiet" onClick={show}>{t('more', { n })}</button></li> : null;
 }
 
 const machineLink = ({ node_id }: Node) => <a href={link(['nodes', node_id])}>{node_id}</a>;
@@ -113,7 +113,7 @@ export function MachineMap({ copies }: { copies: Copy[] }) {
       <ul class="tiles">{tiles.slice(0, tiles.length - rest.length).map((tile) => <MachineTile key={tile.machines[0]!.node_id} tile={tile} />)}</ul>
       {rest.length > 0 && (
         <p class="row">
-          <button type="button" class="small" onClick={() => setShowsAll(true)}>{t('rest', { n: count(rest) })}</button>
+          <button type="button" class="quiet" onClick={() => setShowsAll(true)}>{t('rest', { n: count(rest) })}</button>
           {ill > 0 ? <b class="bad"><WarningIcon /> {t('restIll', { n: ill })}</b> : <small>{t('restWell')}</small>}
         </p>
       )}

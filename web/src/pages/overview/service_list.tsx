@@ -17,7 +17,7 @@ import type { ServiceFacts } from '../../service_state.ts';
 import { number, texts } from '../../texts.ts';
 
 const t = texts({
-  en: { title: 'Services', all: 'All services', more: 'and {n} more without a problem', copies: { one: '{n} copy', other: '{n} copies' }, part: '{n} of {total} run' },
+  en: { title: 'Services', all: 'All services', more: 'and {n} more without a problem', copies: { one: '{n} copy', other: '{n} copies' }, part: '{n} of {total} up' },
   ru: { title: 'Сервисы', all: 'Все сервисы', more: 'и ещё {n} без проблем', copies: { one: '{n} копия', few: '{n} копии', many: '{n} копий', other: '{n} копии' }, part: '{n} из {total}' },
 });
 
@@ -70,7 +70,7 @@ export function ServiceList({ totals: { services, error, accounts }, copies }: {
           </li>
         ))}
       </ul>
-      {all.length > shown.length && <p><button type="button" class="small" onClick={() => setShowsAll(true)}>{t('more', { n: all.length - shown.length })}</button></p>}
+      {all.length > shown.length && <p><button type="button" class="quiet" onClick={() => setShowsAll(true)}>{t('more', { n: all.length - shown.length })}</button></p>}
       {error !== null && <ProblemBox error={error} />}
       <Missing nodes={accounts?.filter(({ outcome }) => !isOff({ status: outcome }))} />
     </section>
