@@ -148,7 +148,8 @@ groups:
           description: >-
             Start the coordinators that are off. If they are lost for good, run: p2p_admin coordinators recover
       - alert: P2pRedisDown
-        expr: p2p_redis_up == 0
+        expr: p2p_redis_up == 0 unless on (job, instance) p2p_redis_expected == 0
+        # Without a setting, a node only tries localhost. Nodes of release 1.4.0 lack the second metric.
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -156,7 +157,7 @@ groups:
           description: >-
             Results are cached in the node's memory only. The cause: p2p_admin status --coord {{ $labels.instance }}
       - alert: P2pRedisRefuses
-        expr: p2p_redis_trouble == 1
+        expr: p2p_redis_trouble == 1 unless on (job, instance) p2p_redis_expected == 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -24,7 +24,7 @@ Value trouble_list(const CacheStats& cache) {
 
 }  // namespace
 
-void add_cache_metrics(MetricsText& text, const CacheStats& cache) {
+void add_cache_metrics(MetricsText& text, const CacheStats& cache, bool is_redis_configured) {
   const auto looked = [&](const char* level, const char* result, std::uint64_t count) {
     text.counter("p2p_cache_requests_total", "Lookups of cached results, by cache level (memory or Redis)",
                  static_cast<double>(count), {{"level", level}, {"result", result}});
@@ -47,6 +47,8 @@ void add_cache_metrics(MetricsText& text, const CacheStats& cache) {
   text.counter("p2p_redis_lost_total", "Connections to Redis that were lost",
                static_cast<double>(cache.link.lost));
   text.gauge("p2p_redis_up", "Whether Redis is reachable", cache.link.up ? 1 : 0);
+  text.gauge("p2p_redis_expected", "Whether Redis is configured, or has been reached at the default address",
+             is_redis_configured || cache.link.up || cache.link.lost > 0 ? 1 : 0);
   text.gauge("p2p_redis_breaker_open", "Whether calls skip Redis because it did not respond",
              cache.link.breaker_open ? 1 : 0);
   for (const auto& [use, trouble] : cache.redis_troubles)

@@ -7,7 +7,8 @@
 
 namespace p2p {
 
-void add_cache_metrics(MetricsText& text, const CacheStats& cache);
+/// `is_redis_configured`: cache.redis_url is set. Otherwise the node only tries the default address.
+void add_cache_metrics(MetricsText& text, const CacheStats& cache, bool is_redis_configured);
 /// {"hits", "misses", "evicted", "entries", "bytes", "redis"}; `redis` is null when it is turned off.
 [[nodiscard]] Value cache_status(const CacheStats& cache);
 /// Always ok: a node is ready without Redis.

@@ -286,7 +286,7 @@ std::string NodeState::metrics(MetricsFormat format) const {
   add_calls(text, parts_.calls, "local");
   add_calls(text, *connected_.remote_calls, "remote");
   add_links(text, connected_.links->stats());
-  add_cache_metrics(text, parts_.cache.stats());
+  add_cache_metrics(text, parts_.cache.stats(), parts_.live.current().origins.contains("cache.redis_url"));
   add_running(text, parts_.calls);
   add_http(text, http);
   add_memory(text, MemoryBudget::process());
