@@ -1,4 +1,4 @@
-# packaging/portable/build defines p2p_version, p2p_root and p2p_check_state. The files are complete, so nothing is built.
+# packaging/portable/build defines p2p_version, p2p_root, p2p_check_state and p2p_postrm. The files are complete, so nothing is built.
 %global __os_install_post %{nil}
 %global _build_id_links none
 %global _binary_payload w9.gzdio
@@ -41,11 +41,8 @@ if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
 fi
 
 %postun
-# A release without programs replaces this one. A running node ends its programs when it is restarted.
-if [ "$1" != 0 ] && [ -d /run/systemd/system ] && ! grep -qs end-programs /lib/systemd/system/p2p-admin@.service &&
-  ! systemctl --quiet is-active 'p2p-admin@*.service'; then
-  systemctl stop 'p2p-admin-service-*.service'
-fi
+if [ "$1" = 0 ]; then set -- erase; else set -- upgrade; fi
+%include %{p2p_postrm}
 
 %files -f files
 /usr/lib/p2p_admin

@@ -104,7 +104,7 @@ class MixedFleet(UpgradeCase):
         archive = self.archives[2]
         for machine, command in ((archive, "/opt/p2p_admin/lib/p2p_admin/install --remove"), (self.rpm, "rpm --erase p2p-admin")):
             machine.run("systemctl start p2p-admin-nginx.path")
-            machine.run(command)
+            self.assertIn("/var/lib/p2p_admin/cluster.key", machine.run(command).out)
             self.assertFalse(machine.succeeds("systemctl is-active p2p-admin@worker"))
             self.assertEqual(machine.run("find /opt /usr /etc/systemd/system -name 'p2p*' ! -type d").out, "")
             units = "'p2p-admin-service-*' 'p2p-admin-end-*' 'p2p-admin-*.path'"
