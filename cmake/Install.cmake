@@ -9,7 +9,7 @@
 #   share/                   man pages and completions, made from the program's own texts
 #   share/ansible/collections/  the Ansible collection p2p_admin.cluster
 #   share/p2p_admin/monitoring/  a dashboard for Grafana, alerts for Prometheus
-#   share/p2p_admin/services/  the service `relay`, ready to deploy
+#   share/p2p_admin/services/  the services `relay`, `cert_scan` and `cert_alerts`, ready to deploy
 #
 # src/programs/cli/settings/environment.cpp finds these places from the program's own.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
@@ -66,6 +66,8 @@ install(DIRECTORY ${sdk}/ansible/ DESTINATION share/ansible/collections/ansible_
 install(DIRECTORY ${texts}/share DESTINATION .)
 install(DIRECTORY ${packaging}/monitoring DESTINATION share/p2p_admin)
 install(DIRECTORY ${packaging}/relay DESTINATION share/p2p_admin/services)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/examples/cert_scan ${PROJECT_SOURCE_DIR}/services/examples/cert_alerts
+  DESTINATION share/p2p_admin/services PATTERN __pycache__ EXCLUDE PATTERN test* EXCLUDE PATTERN README.md EXCLUDE)
 
 install(DIRECTORY ${sdk}/cpp/include/ DESTINATION include/p2p_admin COMPONENT p2p-admin-dev)
 include(CMakePackageConfigHelpers)

@@ -1,8 +1,9 @@
-"""Collects the expiring certificates of all machines, and posts new ones to a webhook."""
+"""Collects the expiring certificates of all machines, and posts new ones to a webhook, with what a scanner could not read."""
 
 import asyncio
 import collections
 import dataclasses
+import hashlib
 import json
 import time
 import urllib.request
@@ -45,20 +46,21 @@ class Run(BaseService):
             known = entry.value or {"scanned": 0, "reported": []}
             if data.scanned < known["scanned"] <= time.time():  # events can overtake each other, and clocks can be wrong
                 return
-            new = [each for each in data.certificates if each.id not in known["reported"]]
-            record = {**dataclasses.asdict(data), "reported": known["reported"]}
+            lines = lines_of(data)
+            new = [key for key in lines if key not in known["reported"]]
+            record = {**dataclasses.asdict(data), "reported": [key for key in known["reported"] if key in lines]}
             # Save first: the page then has the report while the webhook is down, and a replaced copy fails here.
             # `pending` reserves the room for the second write, so that a full store causes no repeated posts.
             try:
-                version = await cluster.store_put(self, data.node, record | {"pending": [each.id for each in new]}, entry.version)
+                version = await cluster.store_put(self, data.node, record | {"pending": new}, entry.version)
             except RpcError as error:
                 self.unsaved[data.node] = record | {"errors": [*data.errors, f"not saved or posted: {error}"]}
                 raise
             self.unsaved.pop(data.node, None)
             if new:
-                text = "\n".join(message(data.node, each) for each in new)
+                text = "\n".join(lines[key] for key in new)
                 await self.run_blocking(post, self.config["webhook"], text, await cluster.epoch(self))
-                record["reported"] = [each.id for each in data.certificates]
+                record["reported"] = list(lines)
                 await cluster.store_put(self, data.node, record, version)
 
     @service_method(description="Returns the latest report of each machine", public=True, role="viewer", idempotent=True)
@@ -73,6 +75,14 @@ class Run(BaseService):
     async def forget(self, node: str) -> None:
         self.unsaved.pop(node, None)
         await cluster.store_delete(self, node)
+
+
+def lines_of(report: Report) -> dict[str, str]:
+    """What there is to post, by ids that stay the same from scan to scan."""
+    lines = {each.id: message(report.node, each) for each in report.certificates}
+    for error in report.errors:
+        lines[hashlib.sha256(error.encode()).hexdigest()[:16]] = f"{report.node}: not checked: {error}"
+    return lines
 
 
 def message(node: str, certificate: Certificate) -> str:

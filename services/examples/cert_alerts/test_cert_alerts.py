@@ -30,6 +30,13 @@ class Alerts(unittest.TestCase):
         self.assertEqual((request.full_url, request.get_header("X-epoch")), (URL, "3"))
         self.assertIn(b"web-1: CN=shop expires on 1970-01-02", request.data)
 
+    def test_an_unreadable_folder_is_posted_once_and_again_when_it_returns(self) -> None:
+        error = "/etc/letsencrypt/live: cannot read the folder: Permission denied"
+        for scanned, errors, posts in (1, [error], 1), (2, [error], 1), (3, [], 1), (4, [error], 2):
+            self.alerts.deliver(EVENT, {**REPORT, "scanned": scanned, "certificates": [], "errors": errors})
+            self.assertEqual(self.webhook.call_count, posts)
+        self.assertIn(f"web-1: not checked: {error}".encode(), self.webhook.call_args.args[0].data)
+
     def test_a_failed_post_fails_the_event_and_hides_the_secret(self) -> None:
         self.webhook.side_effect = [ValueError(URL), mock.DEFAULT]
         self.assertRaisesRegex(RpcError, "^the webhook failed: ValueError$", self.alerts.deliver, EVENT, REPORT)

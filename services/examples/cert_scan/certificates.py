@@ -16,17 +16,25 @@ MOST_BYTES = 1024 * 1024
 def find(folders: list[str]) -> tuple[list[dict[str, Any]], list[str]]:
     """Returns each certificate once, ordered by expiry, and a message for everything that could not be read."""
     found: dict[str, dict[str, Any]] = {}
-    errors: list[str] = []
-    for top in folders:
-        for folder, _, names in os.walk(top, onerror=lambda error: errors.append(str(error))):
+    errors: list[str] = [] if any(folders) else ["CERT_FOLDERS names no folder"]
+
+    def note_folder(error: OSError) -> None:
+        errors.append(f"{printable(error.filename)}: cannot read the folder: {error.strerror}")
+
+    for top in filter(None, folders):
+        for folder, _, names in os.walk(top, onerror=note_folder):
             for path in (os.path.join(folder, name) for name in sorted(names) if name.endswith((".pem", ".crt"))):
-                shown = os.fsencode(path).decode(errors="replace")
+                shown = printable(path)
                 try:
                     for certificate in map(describe, blocks_in(path)):
                         found.setdefault(certificate["id"], {**certificate, "path": shown})
                 except (OSError, ValueError, subprocess.TimeoutExpired) as error:
                     errors.append(f"{shown}: {error}")
     return sorted(found.values(), key=lambda each: int(each["expires"])), errors
+
+
+def printable(path: str) -> str:
+    return os.fsencode(path).decode(errors="replace")
 
 
 def blocks_in(path: str) -> list[str]:

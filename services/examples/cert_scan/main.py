@@ -12,6 +12,7 @@ from service_framework import BaseService, Errc, RpcError, cluster, service_meth
 
 SCAN_SECONDS, RETRY_SECONDS = 3600, 30
 MOST_LISTED = 20  # certificates, and errors, of one machine: the whole fleet shares one store
+MOST_PROBLEM_BYTES = 450  # the node accepts 500
 
 
 class Run(BaseService):
@@ -36,6 +37,7 @@ class Run(BaseService):
     async def save_report(self) -> int:
         now = time.time()
         found, errors = await self.run_blocking(certificates.find, self.config["folders"].split(":"))
+        await self.report_errors(errors)
         expiring = [each for each in found if each["expires"] < now + self.config["warn_days"] * 86400]
         omitted = len(expiring[MOST_LISTED:]) + len(errors[MOST_LISTED:])
         errors = errors[:MOST_LISTED] + ([f"{omitted} more certificates or errors are not listed"] if omitted else [])
@@ -43,6 +45,17 @@ class Run(BaseService):
         await cluster.store_put(self, f"outbox/{self.node_id}", report)
         self.seconds_to_scan = SCAN_SECONDS
         return len(expiring)
+
+    async def report_errors(self, errors: list[str]) -> None:
+        """An unreadable folder may hide a certificate that expires, so it is a problem in `status`."""
+        if not errors:
+            await cluster.clear_problem(self, "unreadable")
+            return
+        first = errors[0].encode()
+        if len(first) > MOST_PROBLEM_BYTES:  # its end has the cause
+            first = b"..." + first[-MOST_PROBLEM_BYTES:]
+        more = f" (and {len(errors) - 1} more)" if len(errors) > 1 else ""
+        await cluster.raise_problem(self, "unreadable", first.decode(errors="ignore") + more)
 
     async def send_reports(self) -> None:
         try:

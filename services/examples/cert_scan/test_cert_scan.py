@@ -27,6 +27,21 @@ class Scan(unittest.TestCase):
         self.assertEqual([each["subject"] for each in report["certificates"]], ["CN=soon"])
         self.assertEqual(report["errors"], [f"{self.folder}/cut.crt: not a complete PEM file"])
 
+    def test_a_folder_that_it_cannot_read_is_a_problem_until_it_can(self) -> None:
+        self.folder.rmdir()
+        self.scan.call("scan")
+        error = f"{self.folder}: cannot read the folder: No such file or directory"
+        self.assertEqual((self.scan.problems, self.scan.events[-1].data["errors"]), ({"unreadable": error}, [error]))
+        self.folder.mkdir()
+        self.scan.call("scan")
+        self.assertEqual(self.scan.problems, {})
+
+    def test_a_long_error_is_shortened_to_fit_and_others_are_counted(self) -> None:
+        folders = f"{self.folder}/{'ы/' * 400}:{self.folder}/absent"
+        with ServiceHarness(HERE, config=self.config | {"folders": folders}) as scan:
+            scan.call("scan")
+            self.assertRegex(scan.problems["unreadable"], r"^\.\.\..*cannot read the folder.* \(and 1 more\)$")
+
     def test_a_report_stays_in_the_store_until_it_is_confirmed(self) -> None:
         self.scan.fail_store("no_writer")
         self.scan.advance(60)
