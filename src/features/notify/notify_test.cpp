@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "notify/cluster_title.hpp"
 #include "notify/problem_watch.hpp"
 #include "notify/webhook.hpp"
 #include "service_layer/status/problem_list.hpp"
@@ -204,6 +205,16 @@ TEST_F(Notifications, a_long_message_fits_every_chat_and_counts_what_it_leaves_o
             4000U);
   EXPECT_THAT(texts[0],
               HasSubstr("\nand " + std::to_string(200 - std::ranges::count(texts[0], '\n')) + " more;"));
+}
+
+TEST(NotifyOutbox, a_full_message_leaves_room_for_the_longest_title) {
+  ManualClock clock;
+  NotifyLedger ledger(clock);
+  const std::string prefix = ClusterTitle{std::string(ClusterTitle::max_characters, '@')}.prefix();
+  const NotifyOutbox outbox{ledger, "ops", MessageFormat::discord, "", prefix};
+  for (int i = 0; i < 200; ++i) outbox.add(std::to_string(i), "failed", "job", {}, WallTime());
+  const std::string text = prefix + "[ops] " + outbox.message(outbox.oldest())["text"].as_string();
+  EXPECT_THAT(format_message(outbox.format, {{"text", text}}).body, HasSubstr(" more; see p2p_admin status"));
 }
 
 TEST_F(Notifications, changing_numbers_make_no_new_problem_but_another_disk_does) {
