@@ -26,6 +26,7 @@
 #include "machine_load.hpp"
 #include "node_jobs.hpp"
 #include "node_records.hpp"
+#include "process_reports.hpp"
 #include "process_signal.hpp"
 #include "processes.hpp"
 #include "sample_age.hpp"
@@ -55,6 +56,7 @@ class Run : public p2p::BaseService {
   Task<Value> health_check() override;
   void set_records(NodeRecords& records) { records_ = &records; }
   void set_reports(const ServiceReports& reports) { reports_ = &reports; }
+  void set_reports(const ProcessReports& reports) { process_reports_ = &reports; }
   void set_jobs(NodeJobs& jobs);
   void set_load_listener(LoadListener listener) { load_listener_ = std::move(listener); }
 
@@ -94,6 +96,16 @@ class Run : public p2p::BaseService {
                  description = "Returns the calls, errors and latency of the last hour, newest first",
                  public = true, role = "viewer", idempotent = true);
   Value read_activity(std::string service, std::int64_t steps, std::int64_t width);
+
+  SERVICE_METHOD(read_usage, (service, step_seconds, first, steps),
+                 description = "Returns the CPU and memory of a service's processes over time, oldest first",
+                 public = true, role = "viewer", idempotent = true);
+  Value read_usage(std::string service, std::int64_t step_seconds, std::int64_t first, std::int64_t steps);
+
+  SERVICE_METHOD(read_crashes, (service),
+                 description = "Returns the recent crashes of a service on the node, with their last lines",
+                 public = true, role = "operator", idempotent = true);
+  Value read_crashes(std::string service) { return process_reports().crashes(service); }
 
   SERVICE_METHOD(ping, (), description = "Responds immediately, to check the connection", public = true,
                  role = "viewer", idempotent = true, threadsafe = true);
@@ -283,6 +295,7 @@ class Run : public p2p::BaseService {
   void describe();
   [[nodiscard]] NodeRecords& records() const;
   [[nodiscard]] const ServiceReports& reports() const;
+  [[nodiscard]] const ProcessReports& process_reports() const;
   [[nodiscard]] NodeJobs& jobs() const;
   Task<std::string> write_script(std::string text);
   Task<std::string> write_script_to_disk(std::string text);
@@ -319,6 +332,7 @@ class Run : public p2p::BaseService {
 
   NodeRecords* records_ = nullptr;
   const ServiceReports* reports_ = nullptr;
+  const ProcessReports* process_reports_ = nullptr;
   NodeJobs* jobs_ = nullptr;
   LoadListener load_listener_;
   Settings settings_;

@@ -63,6 +63,26 @@ Value Run::read_activity(std::string service, std::int64_t steps, std::int64_t w
   return reports().activity(service, steps, width);
 }
 
+void set_process_reports(BaseService& system, const ProcessReports& reports) {
+  static_cast<Run&>(system).set_reports(reports);
+}
+
+const ProcessReports& Run::process_reports() const {
+  if (process_reports_ == nullptr)
+    throw Error(Errc::unavailable,
+                "the records of processes are not available: `system` runs outside a node");
+  return *process_reports_;
+}
+
+Value Run::read_usage(std::string service, std::int64_t step_seconds, std::int64_t first,
+                      std::int64_t steps) {
+  if (step_seconds != 10 && step_seconds != 240)
+    throw Error(Errc::invalid_params, "step_seconds: expected 10 or 240");
+  check("first", first, 0, INT32_MAX);
+  check("steps", steps, 1, 360);
+  return process_reports().usage(service, step_seconds, first, steps);
+}
+
 std::string Run::position_in(const Positions& positions) const {
   auto own = positions.find(std::string(node_id()));
   if (own == positions.end()) own = positions.find("*");

@@ -16,13 +16,13 @@ WITHOUT_LS = {
     "ca sso title": "there is one",
 }
 WITHOUT_SHOW = {
-    "audit logs": "a record has no name; -o json shows all of it",
+    "audit logs crashes": "a record has no name; -o json shows all of it",
     "cache": "results expire on each node; `call` shows one",
     "keys": "they are secrets",
 }
 WITHOUT_RM = {
     "facts methods endpoints": "they follow from the machines and services",
-    "audit logs trace jobs": "records expire; `jobs cancel` stops a job",
+    "audit logs crashes trace jobs": "records expire; `jobs cancel` stops a job",
     "unit": "units belong to the machine's packages; `unit disable` turns one off",
     "keys ca": "they can only be replaced, with `keys rotate`",
 }

@@ -33,6 +33,7 @@ CASES = [
     Case("services", "--node {} -o json", 8, 8),
     Case("logs", "--node {}", 7, 5),
     Case("logs", "--node {} --unit ssh", 7, 5),
+    Case("crashes", "hello --node {}", 7, 7),
     Case("audit", "--node {}", 7, 7),
     Case("audit verify", "--node {}", 7, 7),
     Case("audit acknowledge", "{} --reason test", 3, 5),

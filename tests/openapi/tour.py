@@ -142,6 +142,8 @@ class Tour:
             self.use(operation, "shop")
         until(lambda: self.use("getLocalService", "broken")["status"] in ("error", "failed"), "the service fails", 60)
         self.use("listServiceCopies", "broken")
+        until(lambda: self.use("listServiceCrashes", "broken")["crashes"], "its failed start", 60)
+        until(lambda: self.use("getServiceUsage", "site", query="seconds=20")["copies"], "the first measurement", 60)
         for options in ({"dry_run": True}, {"include_left": True, "batch": 1}, {"quorum": 1}):
             sent = self.use("broadcast", method="shop/buy", select={"where": ["os.id!=none"]}, **options)
         self.use("getBroadcast", sent["broadcast_id"])

@@ -52,7 +52,9 @@ TEST(System, declares_its_methods_with_their_roles) {
   EXPECT_EQ(shape("get_problems"), std::tuple(true, Role::viewer, 0, 0));
   EXPECT_EQ(shape("read_services"), std::tuple(true, Role::viewer, 0, 0));
   EXPECT_EQ(shape("read_activity"), std::tuple(true, Role::viewer, 0, 0));
-  EXPECT_EQ(system.service().declared_methods().size(), 31U);  // including the two that every service has
+  EXPECT_EQ(shape("read_usage"), std::tuple(true, Role::viewer, 0, 0));
+  EXPECT_EQ(shape("read_crashes"), std::tuple(true, Role::operator_, 0, 0));
+  EXPECT_EQ(system.service().declared_methods().size(), 33U);  // including the two that every service has
 }
 
 TEST(System, all_but_those_that_act_on_one_machine_may_be_broadcast) {

@@ -2,6 +2,7 @@
 
 #include "control/machine_list.hpp"
 #include "control/own_copies.hpp"
+#include "control/own_processes.hpp"
 #include "control/raised_problems.hpp"
 #include "control/superseded_report.hpp"
 #include "feature/node_drain.hpp"
@@ -58,6 +59,7 @@ class ControlFeature final : public Feature {
                  [&node](const std::string& id) { return check_forgetting(node.leadership, id); }}),
         pages_{node, PageFetches(node.peers, [&node] { return node.view.catalogue(); })},
         copies_(node),
+        processes_(node),
         superseded_(node),
         machines_(node, methods),
         raised_(node, methods) {
@@ -65,11 +67,16 @@ class ControlFeature final : public Feature {
     add_service_command_routes(node);
     add_service_page_routes(pages_);
     add_copy_routes(node);
+    add_process_routes(node);
   }
 
-  void attach(BaseService& system) override { system_service::set_service_reports(system, copies_); }
+  void attach(BaseService& system) override {
+    system_service::set_service_reports(system, copies_);
+    system_service::set_process_reports(system, processes_);
+  }
   void tick() override {
     copies_.tick();
+    processes_.tick();
     superseded_.tick();
     raised_.tick();
   }
@@ -87,6 +94,7 @@ class ControlFeature final : public Feature {
   NodeCommands commands_;
   ServicePages pages_;
   OwnCopies copies_;
+  OwnProcesses processes_;
   SupersededReport superseded_;
   MachineList machines_;
   RaisedProblems raised_;

@@ -195,6 +195,8 @@ class NodeState final : public NodeView {
                           {"system", "read_calls"},
                           {"system", "read_services"},
                           {"system", "read_activity"},
+                          {"system", "read_usage"},
+                          {"system", "read_crashes"},
                           {"system", "read_job"},
                           {"system", "read_command"},
                           {"system", "follow_command"}}};

@@ -137,6 +137,8 @@ constexpr RoleRow role_table[] = {
     {"GET", "/cluster/services", "--yyyy"},
     {"GET", "/cluster/services/{name}", "--yyyy"},
     {"GET", "/cluster/activity", "--yyyy"},
+    {"GET", "/services/{name}/usage", "--yyyy"},
+    {"GET", "/services/{name}/crashes", "---yy-"},
     {"GET", "/cluster/facts", "--yyyy"},
     {"GET", "/cluster/facts/keys", "--yyyy"},
     {"POST", "/cluster/facts/refresh", "---yy-"},

@@ -135,11 +135,23 @@ class AccountProcess::Impl {
     close();
   }
 
+  /// The runner stays until we close its connection, so that the cgroup can still be read.
+  std::string memory_reason() {
+    count_memory_kills(cgroup_.memory_kills());
+    const auto limit = std::ranges::find(confinement.limits, "memory_mib", &LimitInForce::name);
+    if (memory_kills_ == 0 || limit == confinement.limits.end() ||
+        loop_.clock().now() - memory_kill_at_ > memory_kill_relevance)
+      return {};
+    return fmt::format("{}: the kernel killed it at the limit of {} MiB{}", too_much_memory, limit->value,
+                       is_host_ ? " (limits.memory_mib in service.toml)" : "");
+  }
+
   UnitRunner runner;
   AccountFolders folders;
   Confinement confinement;
   std::string end_reason;
-  std::int64_t memory_bytes = 0, new_memory_kills = 0;
+  ProcessSample sample;
+  std::int64_t new_memory_kills = 0;
 
  private:
   enum class Phase : std::uint8_t { connecting, unpacking, running, ended };
@@ -276,9 +288,9 @@ class AccountProcess::Impl {
     if (std::exchange(is_reading_cgroup_, true)) return;
     run_on_pool(
         loop_, alive_, [group = cgroup_] { return std::pair(group.memory_bytes(), group.memory_kills()); },
-        [this, usage](const auto& read) {
+        [this, usage, at = loop_.clock().now()](const auto& read) {
           is_reading_cgroup_ = false;
-          memory_bytes = read.first.value_or(usage.resident_bytes);
+          sample = {at, usage.cpu, read.first.value_or(usage.resident_bytes)};
           count_memory_kills(read.second);
         });
   }
@@ -287,17 +299,6 @@ class AccountProcess::Impl {
     if (total <= memory_kills_) return;
     new_memory_kills += total - std::exchange(memory_kills_, total);
     memory_kill_at_ = loop_.clock().now();
-  }
-
-  /// The runner stays until we close its connection, so that the cgroup can still be read.
-  std::string memory_reason() {
-    count_memory_kills(cgroup_.memory_kills());
-    const auto limit = std::ranges::find(confinement.limits, "memory_mib", &LimitInForce::name);
-    if (memory_kills_ == 0 || limit == confinement.limits.end() ||
-        loop_.clock().now() - memory_kill_at_ > memory_kill_relevance)
-      return {};
-    return fmt::format("used too much memory: the kernel killed it at the limit of {} MiB{}", limit->value,
-                       is_host_ ? " (limits.memory_mib in service.toml)" : "");
   }
 
   void fail_start(Error why) {
@@ -370,11 +371,10 @@ void AccountProcess::signal(int number) { impl_->signal(number); }
 void AccountProcess::detach() { impl_->detach(); }
 const UnitRunner& AccountProcess::runner() const noexcept { return impl_->runner; }
 const std::string& AccountProcess::end_reason() const noexcept { return impl_->end_reason; }
+std::string AccountProcess::memory_reason() { return impl_->memory_reason(); }
 const AccountFolders& AccountProcess::folders() const noexcept { return impl_->folders; }
 const Confinement& AccountProcess::confinement() const noexcept { return impl_->confinement; }
-std::size_t AccountProcess::memory_bytes() const noexcept {
-  return static_cast<std::size_t>(impl_->memory_bytes);
-}
+const ProcessSample& AccountProcess::sample() const noexcept { return impl_->sample; }
 std::int64_t AccountProcess::take_memory_kills() noexcept {
   return std::exchange(impl_->new_memory_kills, 0);
 }

@@ -16,6 +16,7 @@
 
 #include "base/files/unique_fd.hpp"
 #include "framework/confinement.hpp"
+#include "framework/process_watch.hpp"
 #include "framework/service_settings.hpp"
 #include "net/processes/child_process.hpp"
 
@@ -96,9 +97,12 @@ class AccountProcess {
 
   /// "used too much memory: ...", if a limit or the loss of the runner has ended the command; otherwise empty.
   [[nodiscard]] const std::string& end_reason() const noexcept;
+  /// The same for a process that the kernel has just killed at the limit of memory, before the command's end is reported.
+  [[nodiscard]] std::string memory_reason();
   [[nodiscard]] const AccountFolders& folders() const noexcept;
   [[nodiscard]] const Confinement& confinement() const noexcept;
-  [[nodiscard]] std::size_t memory_bytes() const noexcept;
+  /// The latest measurement; there is one each second.
+  [[nodiscard]] const ProcessSample& sample() const noexcept;
   /// How many processes of the unit the kernel has killed for lack of memory since the last call.
   [[nodiscard]] std::int64_t take_memory_kills() noexcept;
 

@@ -15,11 +15,11 @@ namespace {
 // tests/api/isolated_calls_test.py checks.
 constexpr auto open_system_methods = std::to_array<std::string_view>(
     {"ping", "health_check", "get_service_info", "get_system_info", "get_system_metrics", "get_activity",
-     "read_activity", "read_calls", "invalidate_results"});
+     "read_activity", "read_usage", "read_calls", "invalidate_results"});
 
 constexpr auto closed_system_methods = std::to_array<std::string_view>(
     {// The output and exceptions of other services. Only the secrets that the node knows are masked.
-     "read_log", "read_services", "get_problems",
+     "read_log", "read_crashes", "read_services", "get_problems",
      // Command lines, which units show too.
      "list_processes", "get_process_info", "list_services",
      // Starts a process under the node's account.

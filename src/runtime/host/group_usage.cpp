@@ -139,7 +139,7 @@ bool ResourceLimiter::is_exceeded_too_long(bool breached, Instant& since, Instan
 std::string ResourceLimiter::check(const GroupUsage& usage, Instant now) {
   const std::int64_t memory = usage.resident_bytes / mib;
   if (is_exceeded_too_long(limits_.memory_mib > 0 && memory > limits_.memory_mib, memory_since_, now))
-    return fmt::format("used too much memory: {} MiB, the limit is {} (limits.memory_mib in service.toml)",
+    return fmt::format("{}: {} MiB, the limit is {} (limits.memory_mib in service.toml)", too_much_memory,
                        memory, limits_.memory_mib);
   if (is_exceeded_too_long(limits_.processes > 0 && usage.processes > limits_.processes, processes_since_,
                            now))

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <sys/types.h>
@@ -14,6 +15,9 @@
 #include "framework/service_settings.hpp"
 
 namespace p2p {
+
+/// Part of the reason for each end of a process at its limit of memory, whoever enforces that.
+inline constexpr std::string_view too_much_memory = "used too much memory";
 
 struct GroupUsage {
   std::int64_t processes = 0, resident_bytes = 0;

@@ -138,6 +138,7 @@ void HostProcess::on_output(LogLevel level, std::string_view written) {
   // A secret may contain a code, or a code may have divided it.
   const std::string line = log_.masked(without_terminal_codes(log_.masked(std::string(written))));
   if (level == LogLevel::warn) remember_line(line);
+  if (on_line) on_line(line);
   if (uses_stated_levels_) level = stated_level(line).value_or(level);
   if (log_.enabled(level) && may_log()) log_.write_unfiltered(level, logger_, line);
 }
@@ -157,6 +158,10 @@ void HostProcess::remember_line(std::string_view line) {
 
 void HostProcess::on_exit(const ChildResult& result) {
   lacks_program_ = result.not_started && result.not_started->code() == Errc::not_found;
+  if (result.signal != 0)
+    exit_.signal = result.signal;
+  else if (!result.not_started)
+    exit_.status = result.exit_code;
   if (fence_) std::exchange(fence_, {})->remove(this);
   if (unit_ && why_.empty()) why_ = unit_->end_reason();
   output_.finish();
@@ -191,7 +196,7 @@ void HostProcess::check_limits() {
         loop->post([this, alive, usage] {
           if (alive.expired()) return;
           is_measuring_ = false;
-          memory_used_ = static_cast<std::size_t>(usage.resident_bytes);
+          sample_ = {loop_.clock().now(), usage.cpu, usage.resident_bytes};
           if (std::string why = guard_.check(usage, loop_.clock().now()); !why.empty()) kill(std::move(why));
         });
       });

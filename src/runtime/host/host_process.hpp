@@ -43,11 +43,18 @@ class HostProcess {
     if (unit_) unit_->detach();
   }
   /// As of the last check of the limits.
+  [[nodiscard]] const ProcessSample& sample() const noexcept { return unit_ ? unit_->sample() : sample_; }
   [[nodiscard]] std::size_t memory_bytes() const noexcept {
-    return unit_ ? unit_->memory_bytes() : memory_used_;
+    return static_cast<std::size_t>(sample().memory_bytes);
   }
+  /// Set when `ended` is called, unless it never ran.
+  [[nodiscard]] const ProcessExit& exit() const noexcept { return exit_; }
+  /// Gets each line of its output, also those that the log drops.
+  std::function<void(std::string_view line)> on_line;
   /// Whether the node or a limit has ended it.
   [[nodiscard]] bool knows_reason() const noexcept { return !why_.empty(); }
+  /// Why the node or a limit is ending it, before `ended` is called; otherwise empty.
+  [[nodiscard]] std::string reason_so_far() { return why_.empty() && unit_ ? unit_->memory_reason() : why_; }
   /// Whether it has ended because its unit did not find the program.
   [[nodiscard]] bool lacks_program() const noexcept { return lacks_program_; }
   /// Checks the limits; call it once per second.
@@ -95,7 +102,8 @@ class HostProcess {
   std::unique_ptr<AccountProcess> unit_;
   Executor::TimerId timer_ = 0;
   bool is_measuring_ = false, uses_stated_levels_ = false;
-  std::size_t memory_used_ = 0;
+  ProcessSample sample_;
+  ProcessExit exit_;
   double lines_left_;
   std::uint64_t lines_dropped_ = 0;
   Instant lines_counted_at_{};

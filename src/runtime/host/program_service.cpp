@@ -42,7 +42,12 @@ Task<> ProgramService::precheck(std::uint16_t own_port) {
   if (order.port == own_port) order.port = 0;
   Value params{{"data_dir", host().own_data_dir().value_or(data_dir())},
                {"program", to_value(std::as_const(order))}};
-  (void)co_await request("precheck", std::move(params));
+  try {
+    (void)co_await request("precheck", std::move(params));
+  } catch (const Error& error) {
+    host().report_failed_start(error);
+    throw;
+  }
 }
 
 void ProgramService::signal_endpoints_changed(std::int64_t change) {

@@ -46,6 +46,15 @@ LogLevel level_of(const Value& level) {
   return parse_log_level(text).value_or(LogLevel::info);
 }
 
+/// From a runner's notification `failed`.
+ProcessExit program_exit(const Value& params) {
+  const auto number = [&](const char* name) -> std::optional<int> {
+    if (params[name].kind() != Value::Kind::integer) return std::nullopt;
+    return static_cast<int>(std::clamp<std::int64_t>(params[name].as_int(), 0, 255));
+  };
+  return {number("status"), number("signal")};
+}
+
 UnitStopObserver track_unit_stop(const HostLaunch& launch, Log& log) {
   return {[units = launch.stopping_units, folder = launch.folder] { units->insert(folder); },
           [units = launch.stopping_units, folder = launch.folder, &log](const std::string& error) {
@@ -62,6 +71,7 @@ ServiceHost::ServiceHost(Loop& loop, Log& log, CallRunner& home, HostLaunch laun
 
 ServiceHost::~ServiceHost() {
   *alive_ = false;
+  if (launch_.watch) launch_.watch->forget(this);
   loop_.cancel(timer_);
 }
 
@@ -105,6 +115,7 @@ void ServiceHost::start(Declared declared) {
                          [this](std::string why, const std::string& line) { on_exit(std::move(why), line); });
   if (!process) return fail_start(std::move(process.error()));
   process_ = *std::move(process);
+  process_->on_line = [this](std::string_view line) { crash_.add_output(line); };
   if (launch_.program) process_->use_stated_levels();
   if (process_->unit() != nullptr) account_ = process_->unit()->confinement().account;
 }
@@ -120,8 +131,14 @@ std::optional<std::string> ServiceHost::own_data_dir() const {
   return process_->unit()->folders().data;
 }
 
+void ServiceHost::report_failed_start(const Error& why) {
+  // A program that cannot be adopted may have ended with its machine.
+  if (!launch_.adopted && why.code() != Errc::cancelled) crash_.report(why.message());
+}
+
 void ServiceHost::fail_start(Error why) {
   if (!declared_) return;
+  report_failed_start(why);
   on_response(start_call_id, fail(why));  // for a call that waits for the start
   if (process_ == nullptr && end_reason_.empty()) end_reason_ = "cannot be started: " + why.message();
   loop_.post([alive = alive_, declared = std::exchange(declared_, {}), why = std::move(why)]() mutable {
@@ -247,6 +264,7 @@ std::int64_t ServiceHost::wait_for_exit(HostCall& call) {
 }
 
 void ServiceHost::kill(const std::string& why) {
+  crash_.cancel();
   if (process_ != nullptr) process_->kill(why);
 }
 
@@ -299,6 +317,7 @@ void ServiceHost::hold_timers(bool held) {
 void ServiceHost::abandon_call(std::int64_t id, bool late) {
   const auto call = calls_.find(id);
   if (call == calls_.end()) return;
+  if (id == start_call_id && late) report_failed_start({Errc::timeout, "it did not start in time"});
   cancel_nested_calls(call->second->context());
   calls_.erase(call);
   if (!end_reason_.empty() || id < 0) return;
@@ -333,6 +352,8 @@ void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
       std::erase_if(detail.make_object(), [](const Member& member) { return member.first == "traceback"; });
       result = fail(result.error().code(), result.error().message(), detail.size() > 0 ? detail : Value());
     }
+  if (id == start_call_id && result) crash_.note_ready();
+  if (id == start_call_id && !result) report_failed_start(result.error());
   if (!result) result = fail(as_error_of_method(std::move(result.error())));
   call->on_response(std::move(result));
 }
@@ -491,8 +512,21 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
   }
 }
 
+/// A failed start is reported at once, because this object may be destroyed before the runner has exited.
+void ServiceHost::note_program_failure(const Value& params) {
+  if (!was_ended_by_node_) exit_ = program_exit(params);
+  if (params["output"].is_string()) crash_.use_excerpt(params["output"].as_string());
+  if (params["message"].is_string()) program_cause_ = params["message"].as_string();
+  if (!declared_ && !calls_.contains(start_call_id)) return;
+  // The runner sees a kill, but does not know its reason.
+  std::string why = was_ended_by_node_ ? exit_reason_ : std::string();
+  if (process_ != nullptr) why = process_->reason_so_far();
+  crash_.report(why.empty() ? program_cause_ : "it " + why, exit_);
+}
+
 void ServiceHost::on_program_failed(const Value& params) {
   program_failure_ = program_failure_text(params);
+  note_program_failure(params);
   fail_start({Errc::unavailable, program_failure_});
   const Errc code = params["timed_out"] == Value(true) ? Errc::timeout : Errc::unavailable;
   on_response(start_call_id, fail(code, program_failure_));
@@ -509,6 +543,7 @@ void ServiceHost::log_traceback(const Value& detail) {
     given.remove_prefix(cut + mark.size());
   }
   traceback += masked_text(std::string(given));
+  crash_.add_output(traceback);
   std::string_view rest = traceback;
   while (!rest.empty() && (process_ == nullptr || process_->may_log())) {
     const std::string_view line = rest.substr(0, rest.find('\n'));
@@ -573,6 +608,7 @@ void ServiceHost::write_log(const Value& params) {
   if (fields.is_object())
     for (const Member& field : fields.as_object())
       if (log_fields.size() < 32) log_fields.push_back({field.first, field.second});
+  crash_.add_output(message.as_string());
   log_.write_line(level, logger, message.as_string(), log_fields.data(), log_fields.size());
   log_traceback(params);
 }
@@ -612,6 +648,8 @@ void ServiceHost::tick() {
   timer_ = loop_.post_at(now + check_interval, [this] { tick(); });
   stop_overdue_calls(now);
   if (process_ != nullptr) process_->check_limits();
+  if (process_ != nullptr && launch_.watch)
+    launch_.watch->note_sample(this, launch_.folder, process_->sample());
   if (stopping_) return;  // cleanup() may block the process for as long as timeouts.stop allows
   const auto stuck = static_cast<std::size_t>(std::ranges::count_if(
       abandoned_calls_, [&](const auto& entry) { return now - entry.second > abandoned_call_timeout; }));
@@ -637,7 +675,10 @@ void ServiceHost::on_closed(const std::string& why, bool by_us) {
       if (*alive && process_ != nullptr) step(*this);
     });
   };
-  later(exit_grace, [](ServiceHost& host) { host.fail_calls("has closed its connection"); });
+  later(exit_grace, [](ServiceHost& host) {
+    if (host.calls_.contains(start_call_id)) host.crash_.report("it has closed its connection");
+    host.fail_calls("has closed its connection");
+  });
   later(close_grace, [](ServiceHost& host) {
     host.process_->kill("was terminated because it has closed its connection to the node but kept running");
   });
@@ -646,6 +687,9 @@ void ServiceHost::on_closed(const std::string& why, bool by_us) {
 void ServiceHost::on_exit(std::string why, const std::string& last_line) {
   mark_.reset();
   was_ended_by_node_ = process_->knows_reason();
+  if (program_failure_.empty() || was_ended_by_node_)
+    exit_ = process_->exit();  // otherwise this is only the exit of its runner
+  process_->on_line = nullptr;
   if (process_->lacks_program() && !launch_.program) fail_start({Errc::not_found, "it " + why});
   if (!last_line.empty()) last_line_ = "; its last output: " + last_line;
   loop_.post([process = std::shared_ptr<HostProcess>(std::move(process_))] {
@@ -661,6 +705,7 @@ void ServiceHost::on_exit(std::string why, const std::string& last_line) {
 void ServiceHost::finish(std::string why) {
   if (!end_reason_.empty()) return;
   end_reason_ = std::move(why);
+  report_exit(end_reason_);
   last_line_ = running_methods() + last_line_;
   loop_.cancel(std::exchange(timer_, 0));
   fail_start({Errc::unavailable, "it " + end_reason_ + last_line_});
@@ -675,6 +720,13 @@ void ServiceHost::finish(std::string why) {
     call->on_response(Value());
   }
   call_exit_handler();
+}
+
+void ServiceHost::report_exit(const std::string& why) {
+  if (launch_.watch) launch_.watch->forget(this);
+  if (stopping_ || (launch_.adopted && declared_)) return crash_.cancel();
+  const bool has_cause = !program_cause_.empty() && !was_ended_by_node_;
+  crash_.report(has_cause ? program_cause_ : "it " + why + running_methods(), exit_);
 }
 
 void ServiceHost::call_exit_handler() {

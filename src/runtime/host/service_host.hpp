@@ -24,6 +24,7 @@
 
 #include "framework/service_runtime.hpp"
 #include "host/account_process.hpp"
+#include "host/crash_reporter.hpp"
 #include "host/declared_service.hpp"
 #include "host/host_call.hpp"
 #include "host/host_channel.hpp"
@@ -80,6 +81,8 @@ struct HostLaunch {
   std::shared_ptr<StoppingUnits> stopping_units = std::make_shared<StoppingUnits>();
   std::string why_shared{};                  ///< as in Confinement
   std::optional<ProgramSettings> program{};  ///< if set, `argv` starts the runner, which is its host
+  std::shared_ptr<ProcessWatch> watch{};     ///< gets its usage and its crash
+  std::string content{};                     ///< the hash of its version
 };
 
 class ServiceHost final : private HostListener {
@@ -105,6 +108,8 @@ class ServiceHost final : private HostListener {
   void attach(detail::Runtime& runtime) noexcept { runtime_ = &runtime; }
   /// Kills the process; `why` becomes the reason in errors.
   void kill(const std::string& why);
+  /// For a start that has failed before the process was told to initialize.
+  void report_failed_start(const Error& why);
   /// From now on the end of the process is expected.
   void expect_exit() noexcept { stopping_ = true; }
   [[nodiscard]] bool has_ended() const noexcept { return !end_reason_.empty(); }
@@ -179,14 +184,18 @@ class ServiceHost final : private HostListener {
   void await_predecessors(Value greeting, Instant until);
   void answer_hello(Value greeting);
   void call_exit_handler();
+  void note_program_failure(const Value& params);
   void on_program_failed(const Value& params);
   void tick();
+  void report_exit(const std::string& why);
   [[nodiscard]] std::string name() const { return "Service." + service_; }
 
   Loop& loop_;
   Log& log_;
   CallRunner& home_;
   const HostLaunch launch_;
+  CrashReporter crash_{launch_.watch, launch_.folder, launch_.content};
+  ProcessExit exit_;
   std::string service_, language_;
   std::string account_;  // empty: the node's
   detail::Runtime* runtime_ = nullptr;
@@ -216,6 +225,7 @@ class ServiceHost final : private HostListener {
   bool connection_closed_ = false;  // the connection is closed
   bool hello_response_sent_ = false;
   std::string program_failure_;  // as its runner has reported it
+  std::string program_cause_;    // the same without its output; not masked
   std::string exit_reason_;      // the process has exited, the connection is still open
   std::string end_reason_;       // why it has ended; empty while it runs
   std::string last_line_;  // its running methods and last output; only for the log, because callers may not

@@ -86,6 +86,8 @@ class ServicesFolder final : public ServiceLoader {
   /// For a node that is stopping: whether even the programs that could outlive it must stop.
   [[nodiscard]] bool must_end_programs() const;
 
+  [[nodiscard]] const std::shared_ptr<ProcessWatch>& process_watch() const { return settings_.hosts.watch; }
+
   /// Scans the whole folder now.
   void rescan();
 
@@ -158,11 +160,14 @@ class ServicesFolder final : public ServiceLoader {
     Instant missing_since{};
     bool lacks_program = false;  ///< shown as failed, because its program was removed and the folder was not
 
-    std::string examined_stamp;  ///< stamp of the listing that was examined last
-    std::string code;            ///< digest of the code that was loaded last; empty after a failure
-    std::string content;         ///< digest of that code and its service.toml
-    std::string settings;        ///< digest of the service.toml that was applied last; "?": it had an error
-    std::string package;         ///< ServiceAccount::digest of that version
+    std::string examined_stamp;    ///< stamp of the listing that was examined last
+    std::string examined_package;  ///< FolderListing::package of those files
+    std::string
+        examined_content;  ///< the content hash of the process that has them; empty until there is one
+    std::string code;      ///< digest of the code that was loaded last; empty after a failure
+    std::string content;   ///< digest of that code and its service.toml
+    std::string settings;  ///< digest of the service.toml that was applied last; "?": it had an error
+    std::string package;   ///< ServiceAccount::digest of that version
     std::set<std::string> used_folders;
     std::set<std::string> linked_folders;  ///< FolderListing::linked
     std::string shared_packages;  ///< digest of the files outside the folder from which its packages come
@@ -210,6 +215,7 @@ class ServicesFolder final : public ServiceLoader {
   [[nodiscard]] HostInstance::Launcher launcher_for(const std::string& name, const ExaminationResult& result,
                                                     std::shared_ptr<ProcessFence> fence);
   static void note_loaded(Folder& at, const ExaminationResult& result);
+  void note_package(Folder& at, const std::string& content);
   void adopt_programs();
   void adopt(Folder& at, const ProgramRecord& record, const ServiceSettings& settings);
   void finish_adoption(Folder& at);

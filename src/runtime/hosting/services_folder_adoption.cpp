@@ -44,6 +44,7 @@ void ServicesFolder::adopt(Folder& at, const ProgramRecord& record, const Servic
   HostLaunch launch = make_launcher(settings_.hosts, settings_.services_dir, at.name,
                                     ServiceSource::Kind::program, "", settings)();
   launch.start_timeout = adoption_timeout;
+  launch.content = record.content;
   launch.adopted = {record.host, record.port, record.variables, claim};
   launch.account = {.port = settings_.accounts.port,
                     .service = at.name,
@@ -97,6 +98,7 @@ bool ServicesFolder::keeps_adopted(Folder& at, const ExaminationResult& result) 
     return false;
   dynamic_cast<HostInstance&>(instance).set_launcher(launcher_for(at.name, result, {}));
   note_loaded(at, result);
+  note_package(at, result.content);
   registry_.confirm_program(at.name);
   on_work_done(at);
   return true;

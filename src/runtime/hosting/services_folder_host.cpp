@@ -104,6 +104,7 @@ void ServicesFolder::check_shared_packages(const Folder& at) {
 /// with its methods.
 void ServicesFolder::start_host(Folder& at, ExaminationResult result) {
   at.job = ++last_job_;
+  note_package(at, result.content);
   const bool needs_lease = result.settings.exclusive && ask_lease;
   const LeaseAnswer answer = needs_lease ? ask_lease(at.name) : LeaseAnswer();
   if (needs_lease && !answer.fence) return wait_for_lease(at, std::move(result), answer);
@@ -165,13 +166,14 @@ HostInstance::Launcher ServicesFolder::launcher_for(const std::string& name, con
     hold = settings_.hosts.environment_holds->add(
         {.service = name, .names = result.environment->names, .is_complete = true});
   return [plain = std::move(plain), account, record, hold, why_shared = result.account.why_shared,
-          copy = deleted_on_pool(loop_, alive_, result.copy)] {
+          content = result.content, copy = deleted_on_pool(loop_, alive_, result.copy)] {
     HostLaunch launch = plain();
     launch.account = account;
     launch.record = record;
     if (account && account->program) launch.start_timeout += longest_program_unpacking;
     if (copy) launch.directory = copy->directory();
     launch.why_shared = why_shared;
+    launch.content = content;
     return launch;
   };
 }

@@ -112,6 +112,11 @@ void ServicesFolder::on_listing(FolderListing listing) {
   registry_.folder_reports().report_page(at->name, listing.has_page() && !listing.problem);
   if (!is_settled(*at, listing)) return;
   if (at->is_installed) follow_installation(*at, listing);
+  // A deployment of the files that are there already changes only the mark.
+  if (listing.stamp == at->examined_stamp && !at->examined_content.empty()) {
+    at->examined_package = listing.package;
+    note_package(*at, at->examined_content);
+  }
   if (listing.stamp == at->examined_stamp && at->request < Request::examine) return;
   if (std::exchange(at->starting, nullptr) != nullptr) {  // the starting process has old files
     at->job = 0;
@@ -237,6 +242,8 @@ void ServicesFolder::examine_folder(Folder& at, FolderListing listing) {
   if (first_scan_done_ && at.examined_stamp != listing.stamp) examine_dependents(at.name);
   at.examined_stamp = listing.stamp;
   at.examined_installation = listing.installation;
+  at.examined_package = listing.package;
+  at.examined_content.clear();
   if (environment_cleaner_) environment_cleaner_->folder_changed(at.name);
   at.listed_files = listing.files;
   const bool force = std::exchange(at.request, Request::none) == Request::load;
@@ -341,6 +348,7 @@ void ServicesFolder::apply_settings(Folder& at, ExaminationResult& result) {
   const ServiceSlot* slot = registry_.find_folder(at.name);
   const bool runs =
       slot != nullptr && slot->running != nullptr && slot->running->instance().content_hash() == at.content;
+  if (runs) note_package(at, at.content);
   const bool clean = runs && !slot->pending;
   if (result.outcome == ExaminationResult::Outcome::unchanged && (clean || !runs)) {
     if (slot != nullptr) registry_.publisher().notify_changed(*slot);  // an action may wait for this folder
@@ -447,6 +455,11 @@ void ServicesFolder::load(Folder& at, ExaminationResult& result) {
   if (!loaded) return on_failure(at, std::move(loaded.error()));
   if (!loaded->warning.empty()) log_.warn("Hosting", "{}: {}", at.name, loaded->warning);
   register_service(at, result, std::move(loaded->instance));
+}
+
+void ServicesFolder::note_package(Folder& at, const std::string& content) {
+  at.examined_content = content;
+  process_watch()->note_package(at.name, content, at.examined_package);
 }
 
 void ServicesFolder::note_loaded(Folder& at, const ExaminationResult& result) {

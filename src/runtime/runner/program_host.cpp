@@ -243,13 +243,16 @@ void ProgramHost::end(const Error& why) {
   output_.finish();
   report_dropped_output();
   const std::string cause = start_failure_.value_or(why).message() + reports;
+  Value failure{{"message", cause},
+                {"output", output_.excerpt()},
+                {"timed_out", start_failure_ && start_failure_->code() == Errc::timeout}};
+  // After a failed check, the status would only be the program's response to our signal.
+  if (status_ && !start_failure_ && WIFSIGNALED(*status_)) failure.set("signal", WTERMSIG(*status_));
+  if (status_ && !start_failure_ && WIFEXITED(*status_)) failure.set("status", WEXITSTATUS(*status_));
   if (channel_ && shutdown_id_)
     channel_->send_response(*shutdown_id_, Value::object());
   else if (channel_)
-    channel_->send_notification(
-        "failed", Value{{"message", cause},
-                        {"output", output_.excerpt()},
-                        {"timed_out", start_failure_ && start_failure_->code() == Errc::timeout}});
+    channel_->send_notification("failed", failure);
   else if (check_)
     std::fputs(check_->masked(cause + '\n' + output_.excerpt()).c_str(), stderr);
   loop_.post([this] { ended_(status_.value_or(W_EXITCODE(1, 0))); });  // after the channel has sent that

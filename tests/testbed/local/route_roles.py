@@ -37,6 +37,8 @@ ROUTES = [
     ("GET", "/cluster/traces", "viewer"),
     ("GET", "/cluster/problems", "viewer"),
     ("GET", "/cluster/activity", "viewer"),
+    ("GET", "/services/system/usage", "viewer"),
+    ("GET", "/services/system/crashes", "operator"),
     ("GET", "/cluster/services", "viewer"),
     ("GET", "/cluster/services/system", "viewer"),
     ("GET", "/cluster/facts", "viewer"),

@@ -30,6 +30,7 @@ constexpr Alias alias_table[] = {
     {"methods", "ls", "methods"},
     {"methods", "show", "methods", "METHOD"},
     {"logs", "ls", "logs"},
+    {"crashes", "ls", "crashes", "NAME"},
     {"audit", "ls", "audit"},
     {"trace", "ls", "trace"},
     {"trace", "show", "trace", "ID"},

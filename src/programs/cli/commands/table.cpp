@@ -14,6 +14,7 @@ Command run_command(), jobs_command(), deploy_command(), unit_command(), call_co
     mcp_command();
 Command cp_command(), shell_command(), forward_command(), reboot_command(), patch_command(),
     upgrade_command(), setup_command(), var_command();
+Command crashes_command();
 Command facts_command(), history_command(), label_command(), allow_command(), can_command(), ui_command();
 Command endpoints_command(), store_command(), runbook_command(), notify_command();
 Command new_command(), lint_command(), stubs_command(), ansible_command(), coordinators_command(),
@@ -41,8 +42,9 @@ std::vector<Command> make_command_table() {
   add(Group::run, {coordinator_command(), worker_command(), client_command(), test_command()});
   add(Group::develop, {new_command(), lint_command(), stubs_command()});
   add(Group::look, {status_command(), nodes_command(), facts_command(), history_command(), services_command(),
-                    endpoints_command(), methods_command(), top_command(), logs_command(), audit_command(),
-                    events_command(), trace_command(), health_command(), explain_command(), ui_command()});
+                    endpoints_command(), methods_command(), top_command(), logs_command(), crashes_command(),
+                    audit_command(), events_command(), trace_command(), health_command(), explain_command(),
+                    ui_command()});
   add(Group::act,
       {deploy_command(),  call_command(),    broadcast_command(), var_command(),     store_command(),
        service_command(), cache_command(),   bench_command(),     mcp_command(),     run_command(),

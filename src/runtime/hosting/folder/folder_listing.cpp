@@ -16,6 +16,7 @@
 #include "base/secrets/digest.hpp"
 #include "base/text/toml.hpp"
 #include "hosting/folder/folder_check.hpp"
+#include "hosting/folder/marked_package.hpp"
 #include "hosting/folder/misnamed_files.hpp"
 #include "hosting/folder/open_beneath.hpp"
 #include "hosting/folder/running_installation.hpp"
@@ -302,6 +303,7 @@ FolderListing list_folder(const UniqueFd& services, const std::string& name, con
   if (::fstatat(services.get(), mark.c_str(), &facts, AT_SYMLINK_NOFOLLOW) == 0)
     listing.installation = std::to_string(facts.st_ino) + ' ' + std::to_string(facts.st_ctim.tv_sec) + '.' +
                            std::to_string(facts.st_ctim.tv_nsec);
+  listing.package = marked_package(services, name);
   return listing;
 }
 

@@ -43,8 +43,9 @@ struct FolderListing {
   std::string stamp;                 ///< unchanged as long as no file changes
   std::uint64_t inode = 0;           ///< stays when the folder gets another name; 0: a link
   std::string
-      installation;   ///< differs for each version that a deployment installs; empty: it has no mark of one
-  WallTime newest{};  ///< time of the last change, by the file system's clock
+      installation;     ///< differs for each version that a deployment installs; empty: it has no mark of one
+  std::string package;  ///< the hash of the package that a deployment has installed; empty: none has
+  WallTime newest{};    ///< time of the last change, by the file system's clock
   std::optional<FailureReason> problem;
 
   /// Whether the folder contains a program, even if its permissions are wrong.

@@ -114,6 +114,7 @@ HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& 
   launch.leftovers = paths.leftovers;
   launch.ports = paths.ports.get();
   launch.stopping_units = paths.stopping_units;
+  launch.watch = paths.watch;
   // Without links: after one on the way was switched to a new release, the old process goes on importing the
   // modules of its own one.
   const std::string directory = services_dir + '/' + folder;

@@ -31,6 +31,7 @@ struct HostPaths {
   std::shared_ptr<ProgramPorts> ports{};
   std::shared_ptr<StoppingUnits> stopping_units = std::make_shared<StoppingUnits>();
   std::shared_ptr<EnvironmentHolds> environment_holds = std::make_shared<EnvironmentHolds>();
+  std::shared_ptr<ProcessWatch> watch = std::make_shared<ProcessWatch>();
   Value node = Value::object();  ///< role and port of the node, for its services
 
   [[nodiscard]] std::string path() const {
