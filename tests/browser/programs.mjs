@@ -16,7 +16,7 @@ test('a program shows its kind, health and a working address, and no methods', a
   assert.equal((await fetch(url)).status, 200);
   const copy = row(page.getByRole('region', { name: 'Copies' }), url.host);
   await copy.getByText(/\bhealthy/i).waitFor();
-  assert.equal(await page.getByRole('heading', { name: /Methods|The last hour/ }).count(), 0);
+  assert.equal(await page.getByRole('heading', { name: /Methods|Calls in the last hour/ }).count(), 0);
   await checkLook(page, 'program');
   await close(page);
 });

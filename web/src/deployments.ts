@@ -45,6 +45,13 @@ export function copyCount(deployment: Deployment): Count {
   return typeof copies?.wanted === 'number' ? { n: copies.running, total: copies.wanted } : countOn(deployment, nodes);
 }
 
+/** Whether a rollout that has ended has left nothing to do: every copy runs its version and is ready, and no node is still to be reached. */
+export function isComplete(deployment: Deployment): boolean {
+  const { n, total } = copyCount(deployment);
+  const isOpen = (node: DeployedNode) => node.pending || node.unresponsive;
+  return n >= total && !deployment.copies?.shortfall && !deployment.rollout.on_trial && ![...unready(deployment), ...differing(deployment), ...deployment.nodes.filter(isOpen)].length;
+}
+
 export interface Step {
   number: number;
   nodes: DeployedNode[];

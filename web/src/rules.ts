@@ -26,13 +26,13 @@ export function partsOf(action: string): [kind: string, object: string] {
 export const fullUnitName = (name: string): string =>
   /\.(service|socket|device|mount|automount|swap|target|path|timer|slice|scope)$/.test(name) ? name : `${name}.service`;
 
-/** The user's rules for an action such as `shell` or `unit:nginx`. `unit` alone stands for every unit. */
+/** The user's rules for an action such as `shell` or `unit:nginx`. `unit` alone stands for every unit. `own:shop` implies `deploy:shop`. */
 export function rulesFor(action: string): Rule[] {
   const [kind, object] = partsOf(action);
   const full = kind === 'unit' ? fullUnitName : (name: string) => name;
   return ownRules.value.filter((rule) => {
     const [ruleKind, pattern] = partsOf(rule.action);
-    return ruleKind === kind && (!object || globTest(full(pattern), '').test(full(object)));
+    return (ruleKind === kind || (ruleKind === 'own' && kind === 'deploy')) && (!object || globTest(full(pattern), '').test(full(object)));
   });
 }
 

@@ -4,6 +4,7 @@ import { path, type Schemas } from '../api.ts';
 import { copyCount, type DeployedNode, type Deployment, differing, isRolling, isUnfinished, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../deployments.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
+import { Back, WarningIcon } from '../parts/icon.tsx';
 import { askWithImpact } from '../parts/impact.ts';
 import { useDocument, useEvery } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -14,14 +15,14 @@ import { type Column, Table } from '../parts/table.tsx';
 import { repairTitle, rollBack } from '../repairs.tsx';
 import { link } from '../route.ts';
 import { mayByRoleOrRule } from '../rules.ts';
-import { selectionText } from '../selection_text.ts';
+import { machinesText } from '../selection_text.ts';
 import { texts } from '../texts.ts';
 import { dateAndTime, duration } from '../units.ts';
 
 const t = texts({
   en: {
     title: 'Deployments', role: 'Viewing deployments requires the operator role.', none: 'No services have been deployed yet. To deploy a service folder to all nodes, run:', service: 'Service', version: 'Version', runs: 'Running on', of: '{n} of {total}',
-    by: 'User', at: 'Time', all: 'All deployments', about: 'Version {version}, deployed by {by} on {at}', removed: 'Removed by {by} on {at}', where: 'Target nodes', everywhere: 'all', before: 'Previous version', remove: 'Remove',
+    by: 'User', at: 'Time', all: 'All deployments', about: 'Version {version}, deployed by {by} on {at}', removed: 'Removed by {by} on {at}', where: 'Target nodes', page: 'Crashes, log and charts', before: 'Previous version', remove: 'Remove',
     removeEffect: 'The service {service} will be stopped and its folder removed from these nodes. Calls to it will fail.',
     noBefore: 'There is no previous version.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back', copies: 'Copies', onEach: 'one on every matching node',
@@ -30,7 +31,7 @@ const t = texts({
   },
   ru: {
     title: 'Развёртывания', role: 'Для развёртываний нужна роль operator.', none: 'Пока ничего не развёрнуто. Так папка сервиса попадёт на все узлы:', service: 'Сервис', version: 'Версия', runs: 'Работает', of: '{n} из {total}',
-    by: 'Кто', at: 'Когда', all: 'Все развёртывания', about: '{version}, развёрнуто пользователем {by}, {at}', removed: 'Удалено пользователем {by}, {at}', where: 'На узлах', everywhere: 'все', before: 'Прежняя версия', remove: 'Удалить',
+    by: 'Кто', at: 'Когда', all: 'Все развёртывания', about: '{version}, развёрнуто пользователем {by}, {at}', removed: 'Удалено пользователем {by}, {at}', where: 'На узлах', page: 'Сбои, лог и графики', before: 'Прежняя версия', remove: 'Удалить',
     removeEffect: 'Сервис {service} остановится, его папка будет удалена с этих узлов. Его вызовы перестанут работать.',
     noBefore: 'Прежней версии нет.', steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
     other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней', copies: 'Копии', onEach: 'по одной на каждом подходящем узле',
@@ -51,21 +52,21 @@ export function Deployments() {
   );
 }
 
-function Differences({ deployment }: { deployment: Deployment }) {
+export function Differences({ deployment }: { deployment: Deployment }) {
   const version = (hash: string | null) => (hash ? shortHash(hash) : t('nothing'));
   return (
     <>
-      {deployment.copies?.shortfall && <div class="warn">▲ <Sentence text={deployment.copies.shortfall} /></div>}
+      {deployment.copies?.shortfall && <div class="warn"><WarningIcon /> <Sentence text={deployment.copies.shortfall} /></div>}
       {deployment.rollout.on_trial && <div>{t('trial')}</div>}
-      {deployment.proxy_problems?.map((text) => <div key={text} class="warn"><span class="wrap">▲ <Sentence text={text} /></span></div>)}
+      {deployment.proxy_problems?.map((text) => <div key={text} class="warn"><span class="wrap"><WarningIcon /> <Sentence text={text} /></span></div>)}
       {unready(deployment).map((node) => (
-        <div key={node.node_id} class="warn"><span class="wrap">▲ <Sentence text={t('unready', { node: node.node_id, why: node.unready_reason ?? '' })} /></span></div>
+        <div key={node.node_id} class="warn"><span class="wrap"><WarningIcon /> <Sentence text={t('unready', { node: node.node_id, why: node.unready_reason ?? '' })} /></span></div>
       ))}
       {differing(deployment).map((node) => (
-        <div key={node.node_id} class="warn">▲ {t('other', { node: node.node_id, has: version(node.running), wanted: version(wantedOn(deployment, node)) })}</div>
+        <div key={node.node_id} class="warn"><WarningIcon /> {t('other', { node: node.node_id, has: version(node.running), wanted: version(wantedOn(deployment, node)) })}</div>
       ))}
       {deployment.nodes.filter((node) => node.edits).map((node) => (
-        <div key={node.node_id} class="warn">▲ {t('edited', { node: node.node_id, files: node.edits ?? '' })}</div>
+        <div key={node.node_id} class="warn"><WarningIcon /> {t('edited', { node: node.node_id, files: node.edits ?? '' })}</div>
       ))}
       {Object.entries(deployment.canaries ?? {}).map(([node, hash]) => (
         <div key={node}>{t('canary', { node, version: shortHash(hash) })}</div>
@@ -101,7 +102,7 @@ export function DeploymentPage({ service }: { service: string }) {
   useEvery(deployment && isRolling(deployment) ? intervalOfRollout : interval, known.reload);
   return (
     <>
-      <p><a href={link(['deployments'])}>← {t('all')}</a></p>
+      <Back href={link(['deployments'])}>{t('all')}</Back>
       <h1>{service} {deployment && <Status of={statusOf(deployment)} />}</h1>
       <Problems of={{ service }} shown="rollback" />
       {!isAllowed && <p class="note warn">{t('role')}</p>}
@@ -115,7 +116,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
   const { service, rollout, release, by, copies } = deployment;
   const version = shortHash(deployment.package);
   const at = dateAndTime(deployment.at);
-  const select = selectionText(copies?.select ?? deployment.select);
+  const select = machinesText(copies?.select ?? deployment.select);
   const mayChange = mayByRoleOrRule('admin', `deploy:${service}`);
   const [refusal, setRefusal] = useState<unknown>(null);
   const goBack = () => void rollBack(deployment, reload).then(() => setRefusal(null), setRefusal);
@@ -130,10 +131,10 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
   ];
   return (
     <>
-      <p>{deployment.package ? t('about', { version, by, at }) : t('removed', { by, at })}</p>
+      <p>{deployment.package ? t('about', { version, by, at }) : t('removed', { by, at })} {deployment.package && <>· <a href={link(['services', service])}>{t('page')}</a></>}</p>
       {deployment.package && (
         <dl class="facts">
-          <div><dt>{t('where')}</dt><dd>{select || t('everywhere')}</dd></div>
+          <div><dt>{t('where')}</dt><dd>{select}</dd></div>
           {copies && <div><dt>{t('copies')}</dt><dd>{copies.wanted === 'all' ? t('onEach') : t('of', { n: copies.running, total: copies.wanted })}</dd></div>}
           {copies?.failover_ms ? <div><dt>{t('failover')}</dt><dd>{duration(copies.failover_ms / 1000)}</dd></div> : null}
           {deployment.data_nodes && <div><dt>{t('data')}</dt><dd>{deployment.data_nodes.join(', ')}</dd></div>}

@@ -9,6 +9,7 @@ import type { Method } from '../model.ts';
 import { type PastCall, rememberCall } from '../own_calls.ts';
 import { CommandLine, Copy } from '../parts/copy.tsx';
 import { Fields, givenParameters, JsonInput, maskClass, SecretSwitch, shownParameters } from '../parts/form.tsx';
+import { Back } from '../parts/icon.tsx';
 import { useExactDocument } from '../parts/loaded.ts';
 import { PastCalls, Star } from '../parts/past_calls.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -40,7 +41,7 @@ export function MethodPage({ service, name }: { service: string; name: string })
   const { data: method, error } = useExactDocument<Method>(path`/methods/${service}/${name}`);
   return (
     <>
-      <p><a href={link(['services', service])}>← {service}</a></p>
+      <Back href={link(['services', service])}>{service}</Back>
       <div class="row">
         <h1>{service}.{name}</h1>
         {method && <Star method={method.method} />}

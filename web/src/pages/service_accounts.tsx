@@ -1,5 +1,6 @@
 // The account and the limits that are in force for each running copy of a service.
 import type { Schemas } from '../api.ts';
+import { WarningIcon } from '../parts/icon.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { number, texts } from '../texts.ts';
@@ -36,7 +37,7 @@ function amount({ name, value }: Limit): string {
 function enforcement({ enforced_by, missing_controller }: Limit): string {
   const known = enforcers.find((each) => each === enforced_by);
   const text = known ? t(known) : enforced_by;
-  return missing_controller ? `▲ ${text}, ${t('controller', { name: missing_controller })}` : text;
+  return missing_controller ? `${text}, ${t('controller', { name: missing_controller })}` : text;
 }
 
 function limitsText({ confinement }: Copy): string {
@@ -47,7 +48,7 @@ function limitsText({ confinement }: Copy): string {
 function limitsCell(copy: Copy) {
   if (!copy.confinement?.limits.length) return limitsText(copy);
   return copy.confinement.limits.map((limit) => (
-    <div key={limit.name}>{amount(limit)} <small class={limit.missing_controller && 'warn'}>{enforcement(limit)}</small></div>
+    <div key={limit.name}>{amount(limit)} <small class={limit.missing_controller && 'warn'}>{limit.missing_controller && <><WarningIcon /> </>}{enforcement(limit)}</small></div>
   ));
 }
 
@@ -59,7 +60,7 @@ function accountCell(copy: Copy) {
     <>
       <div>{accountName(copy)}</div>
       {unit && <small class="wrap">{unit}</small>}
-      {why_shared && <small class="wrap warn">▲ <Sentence text={why_shared} /></small>}
+      {why_shared && <small class="wrap warn"><WarningIcon /> <Sentence text={why_shared} /></small>}
     </>
   );
 }

@@ -1,35 +1,36 @@
-// The copies of a service on all nodes: their health and metrics, charts of the last hour, and recent log lines.
+// The copies of a service on all nodes: their health and metrics, and charts of their calls.
 import { useComputed } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
 
 import type { Schemas } from '../api.ts';
 import { useActivity } from '../activity.ts';
+import { shortHash } from '../deployments.ts';
+import { services } from '../live.ts';
 import { Chart, type Points } from '../parts/chart.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
-import { LogView } from '../parts/log_view.tsx';
-import { Missing, Reasons } from '../parts/missing.tsx';
+import { type Loaded, useDocument, useEvery } from '../parts/loaded.ts';
+import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
+import { reported } from '../problems.ts';
 import { link } from '../route.ts';
 import { number, texts } from '../texts.ts';
 import { bytes, clockOrDate, duration } from '../units.ts';
-import { Line } from './logs.tsx';
 
 const t = texts({
   en: {
     copies: 'Copies', address: 'Address', node: 'Node', status: 'Status', health: 'Health', version: 'Version', calls: 'Calls', errors: 'Errors', latency: 'Latency, p95', memory: 'Memory', restarts: 'Restarts',
-    since: 'since {time}', timers: 'Failing timers: {names}', methods: 'Failing methods: {names}', part: '{n} of {total}', none: 'No node reports a copy of this service.',
+    since: 'since {time}', timers: 'Failing timers: {names}', methods: 'Failing methods: {names}', none: 'No node reports a copy of this service.',
     about: 'Metrics cover the time since each node started. Memory is known for services that run in a process of their own.',
-    hour: 'The last hour', rates: 'Calls and errors per second', slow: '95th percentile of the slowest copy, ms', log: 'Recent log lines', quiet: 'There are no recent log lines.',
-    role: 'Viewing logs requires the operator role.', limit: 'Only the logs of the first {n} copies are shown. The Logs page has the others.', noLog: 'No log from',
+    hour: 'Calls in the last hour', rates: 'Calls and errors per second', slow: '95th percentile of the slowest copy, ms',
   },
   ru: {
     copies: 'Копии', address: 'Адрес', node: 'Узел', status: 'Состояние', health: 'Исправность', version: 'Версия', calls: 'Вызовы', errors: 'Ошибки', latency: 'Задержка, p95', memory: 'Память', restarts: 'Перезапуски',
-    since: 'с {time}', timers: 'Таймеры со сбоями: {names}', methods: 'Методы со сбоями: {names}', part: '{n} из {total}', none: 'Ни один узел не сообщил о копии этого сервиса.',
+    since: 'с {time}', timers: 'Таймеры со сбоями: {names}', methods: 'Методы со сбоями: {names}', none: 'Ни один узел не сообщил о копии этого сервиса.',
     about: 'Метрики считаются с запуска каждого узла. Память известна для сервисов, которые работают в отдельном процессе.',
-    hour: 'Последний час', rates: 'Вызовы и ошибки в секунду', slow: '95-й процентиль самой медленной копии, мс', log: 'Последние строки лога', quiet: 'Недавних строк в логе нет.',
-    role: 'Для просмотра логов нужна роль operator.', limit: 'Показаны логи только первых копий ({n}). Остальные — на странице «Логи».', noLog: 'Нет лога от',
+    hour: 'Вызовы за последний час', rates: 'Вызовы и ошибки в секунду', slow: '95-й процентиль самой медленной копии, мс',
   },
 });
 
@@ -40,8 +41,17 @@ type Metric = 'calls' | 'errors' | 'p95_ms' | 'memory_bytes' | 'restarts';
 type Copy = Schemas['ServiceCopy'];
 export type Copies = Schemas['ServiceCopies'];
 
-export function OverallHealth({ of: { health, total } }: { of: Totals }) {
-  return health && <><Status of={health.state} /> {health.copies < total && <small class="status">{t('part', { n: health.copies, total })}</small>}</>;
+/** A document that all nodes contribute to. It is loaded regularly, and when a service or `cause` changes. */
+export function useGathered<T>(from: string | null, cause = ''): Loaded<T> {
+  const loaded = useDocument<T>(from, cause);
+  useEvery(copiesInterval, loaded.refresh);
+  useEffect(loaded.refresh, [services.value, reported.value]);
+  return loaded;
+}
+
+/** A deployed version is named by its package, and any other by what it declares and the hash of its files. */
+function Version({ copy }: { copy: Copy }) {
+  return copy.package ? <code>{shortHash(copy.package)}</code> : <>{copy.version ?? '–'} <small>{copy.program}</small></>;
 }
 
 function reasons({ reason, health }: Copy): string {
@@ -73,7 +83,7 @@ export function CopyTable({ service }: { service: Copies }) {
     { id: 'node', title: t('node'), value: (copy) => copy.node_id, cell: (copy) => <a href={link(['nodes', copy.node_id])}>{copy.node_id}</a> },
     { id: 'status', title: t('status'), value: (copy) => copy.status, cell: (copy) => <Status of={copy.status} /> },
     { id: 'health', title: t('health'), value: (copy) => `${copy.health?.state ?? ''} ${reasons(copy)}`, cell: (copy) => <Health copy={copy} /> },
-    { id: 'version', title: t('version'), value: (copy) => `${copy.version ?? ''} ${copy.program ?? ''}`, cell: (copy) => <>{copy.version ?? '–'} <small>{copy.program}</small></> },
+    { id: 'version', title: t('version'), value: (copy) => copy.package ?? `${copy.version ?? ''} ${copy.program ?? ''}`, cell: (copy) => <Version copy={copy} /> },
     ...(service.kind === 'program' ? ofProgram : ofCalls),
     metric('memory_bytes', t('memory'), bytes),
     metric('restarts', t('restarts'), number),
@@ -82,8 +92,8 @@ export function CopyTable({ service }: { service: Copies }) {
     <section>
       <h2>{t('copies')}</h2>
       <Table label={t('copies')} rows={service.copies} columns={columns} id={(copy) => copy.node_id} most={20} empty={<Empty title={t('none')} />} />
-      <p><small>{t('about')}</small></p>
       <Missing nodes={service.nodes} />
+      {service.kind !== 'program' && <p><small>{t('about')}</small></p>}
       <CommandLine command={`p2p_admin services ${quoted(service.name)}`} />
     </section>
   );
@@ -103,19 +113,6 @@ export function ServiceCharts({ service }: { service: Copies }) {
         <Chart label={t('rates')} points={rates} lines={[{ label: t('calls'), unit: '1/s', colour: '#2f6feb' }, { label: t('errors'), unit: '1/s', colour: '#cf222e' }]} />
         <Chart label={t('slow')} points={latency} lines={[{ label: t('latency'), unit: 'ms', colour: '#bc6c00' }]} />
       </div>
-    </section>
-  );
-}
-
-export function RecentLog({ service: { copies, logs_omitted } }: { service: Copies }) {
-  const lines = copies.flatMap((copy) => copy.logs ?? []).toSorted((a, b) => a.timestamp.localeCompare(b.timestamp));
-  return (
-    <section>
-      <h2>{t('log')}</h2>
-      {logs_omitted && <p class="note warn">{t(logs_omitted, { n: copies.filter((copy) => copy.logs ?? copy.log_error).length })}</p>}
-      <Reasons lead={t('noLog')} reasons={copies.map((copy) => [copy.node_id, copy.log_error])} />
-      {lines.length > 0 && <LogView label={t('log')}>{lines.map((line) => <Line key={line.node + line.position} line={line} />)}</LogView>}
-      {lines.length === 0 && !logs_omitted && <p class="mute">{t('quiet')}</p>}
     </section>
   );
 }

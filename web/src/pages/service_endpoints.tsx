@@ -1,6 +1,7 @@
 // The addresses of a program's copies, and whether proxies send requests to them.
 import type { Schemas } from '../api.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
+import { WarningIcon } from '../parts/icon.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
@@ -27,7 +28,7 @@ export function Endpoints({ service }: { service: Copies }) {
   const columns: Column<Endpoint>[] = [
     { id: 'node', title: t('node'), value: (row) => row.node },
     { id: 'address', title: t('address'), value: url },
-    { id: 'listed', title: t('listed'), value: verdict, cell: (row) => <><div>{verdict(row)}</div>{row.note && <small class="wrap warn">▲ <Sentence text={row.note} /></small>}</> },
+    { id: 'listed', title: t('listed'), value: verdict, cell: (row) => <><div>{verdict(row)}</div>{row.note && <small class="wrap warn"><WarningIcon /> <Sentence text={row.note} /></small>}</> },
     { id: 'relay', title: t('relay'), value: (row) => row.relay && `127.0.0.1:${row.relay}` },
   ];
   return (

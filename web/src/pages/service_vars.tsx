@@ -1,4 +1,4 @@
-// The variables of one service, for administrators. The node never sends the value of a secret.
+// The variables of one service, for administrators and its owners. The node never sends the value of a secret.
 import { useState } from 'preact/hooks';
 
 import { path, post, send, type Schemas } from '../api.ts';
@@ -8,6 +8,7 @@ import { useDocument, useEvery } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
+import { flagsText } from '../selection_text.ts';
 import { texts } from '../texts.ts';
 import { copiesInterval } from './service_copies.tsx';
 
@@ -67,7 +68,7 @@ export function ServiceVars({ service }: { service: string }) {
   const columns: Column<Entry>[] = [
     { id: 'variable', title: t('name'), value: (entry) => entry.name },
     { id: 'value', title: t('value'), value: (entry) => entry.value, cell: (entry) => <span class={entry.secret ? 'mute' : 'wrap'}>{entry.value ?? t('hidden')}</span> },
-    { id: 'machines', title: t('machines'), value: (entry) => entry.selection },
+    { id: 'machines', title: t('machines'), value: (entry) => flagsText(entry.selection) },
     { id: 'change', title: t('version'), value: (entry) => entry.version, numeric: true },
     { id: 'actions', title: t('actions'), value: () => '', cell: actions },
   ];
