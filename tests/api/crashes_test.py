@@ -76,7 +76,8 @@ class Crashes(unittest.TestCase):
 
         os.kill(self.web.wait_service("shop", lambda entry: entry.get("process"))["process"]["pid"], signal.SIGSEGV)
         killed, = until(self.crashes, "the crash", 60)
-        self.assert_crash(killed, node_id="web", package=good, signal=11, exit_status=None, starting=False, last_lines=["serving"])
+        self.assert_crash(killed, node_id="web", package=good, signal=11, exit_status=None, starting=False,
+                          last_lines=["serving"])
 
         failing = "import os\nprint('no database \\x1b[2J\\x07for', os.environ['KEY'])\nraise SystemExit(3)"
         bad = self.deploy(program(failing, 'vars = { KEY = "KEY" }'), works=False)
@@ -107,7 +108,8 @@ class Crashes(unittest.TestCase):
         self.assert_crash(crash, package=good, exit_status=9, starting=False, reason="it exited with status 9 while it ran quit")
         self.assertEqual(crash["last_lines"][-1], "out of paper")
         self.web.wait_service("shop", lambda entry: entry["status"] == "running")
-        bad = self.deploy({"main.py": HOSTED + "\n    async def initialize(self):\n        raise KeyError('printer')\n"}, works=False)
+        failing = HOSTED + "\n    async def initialize(self):\n        raise KeyError('printer')\n"
+        bad = self.deploy({"main.py": failing}, works=False)
         self.assert_crash(self.crashes()[0], package=bad, starting=True)
         self.assertEqual(self.crashes()[0]["last_lines"][-1], "KeyError: 'printer'")
 
@@ -127,7 +129,8 @@ class Crashes(unittest.TestCase):
             return max((value or 0 for copy in usage["copies"] for value in copy[series]), default=0)
 
         for query in "seconds=60", "seconds=86400":
-            until(lambda q=query: peak(q, "memory_bytes") > 80 * 2**20 and 2 < peak(q, "cpu_percent") < 150, "the child's use", 60)
+            until(lambda q=query: peak(q, "memory_bytes") > 80 * 2**20 and 2 < peak(q, "cpu_percent") < 150,
+                  "the child's use", 60)
         self.assertEqual(self.ctl.get("/services/system/usage").json["copies"], [], "it has no process of its own")
         self.assertEqual(self.ctl.get("/services/shop/usage?seconds=86401").status, 400)
 
