@@ -1,5 +1,5 @@
 // The last deployments of a service, with their outcomes. They are stored in its row, one JSON text each, so that a change of
-// the table does not parse them, and a damaged one does not make the row unreadable. Decision 0090 has the reasons.
+// the table does not parse them, and a damaged one does not make the row unreadable. Decision 0088 has the reasons.
 //
 // Pure. Threads: any. Limits: `max_*` below.
 #pragma once

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <optional>
 #include <ranges>
 #include <system_error>
 #include <utility>
@@ -37,12 +38,11 @@ std::vector<std::string> git_environment() {
   return all;
 }
 
-Result<std::string> read_git_output(int from) {
-  const auto deadline = std::chrono::steady_clock::now() + longest_git_run;
+Result<std::string> read_git_output(const Clock& clock, int from) {
+  const auto deadline = clock.now() + longest_git_run;
   std::string text;
   for (std::array<char, 16384> piece{}; text.size() <= max_git_output;) {
-    const auto left =
-        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock.now());
     if (left.count() <= 0)
       return fail(Errc::unavailable, fmt::format("git has not finished in {} s", longest_git_run.count()));
     pollfd waiting{.fd = from, .events = POLLIN, .revents = 0};
@@ -56,7 +56,8 @@ Result<std::string> read_git_output(int from) {
 }
 
 /// Its output. Exit status 1 is no error: it means that a query has found nothing.
-Result<std::string> run_git(const std::filesystem::path& folder, const std::vector<std::string>& words) {
+Result<std::string> run_git(const Clock& clock, const std::filesystem::path& folder,
+                            const std::vector<std::string>& words) {
   std::vector<std::string> arguments{
       "git", "-C", folder.string(), "-c", "core.fsmonitor=", "-c", "core.hooksPath=/dev/null"};
   arguments.insert(arguments.end(), words.begin(), words.end());
@@ -73,7 +74,7 @@ Result<std::string> run_git(const std::filesystem::path& folder, const std::vect
   if (!pid && pid.error().number == ENOENT) return fail(Errc::not_found, "git is not installed");
   if (!pid)
     return fail(Errc::unavailable, "cannot run git: " + std::generic_category().message(pid.error().number));
-  Result<std::string> text = read_git_output(output.get());
+  Result<std::string> text = read_git_output(clock, output.get());
   if (!text) ::kill(-*pid, SIGKILL);
   int status = -1;
   while (::waitpid(*pid, &status, 0) < 0 && errno == EINTR) {
@@ -94,9 +95,10 @@ std::vector<std::string_view> git_records(const std::string& output) {
 }
 
 /// `git status` would pass changed files through the commands of filters.
-Result<std::vector<std::string>> options_without_filters(const std::filesystem::path& folder) {
+Result<std::vector<std::string>> options_without_filters(const Clock& clock,
+                                                         const std::filesystem::path& folder) {
   const Result<std::string> keys =
-      run_git(folder, {"config", "-z", "--name-only", "--get-regexp", "^filter\\."});
+      run_git(clock, folder, {"config", "-z", "--name-only", "--get-regexp", "^filter\\."});
   if (!keys) return fail(keys.error());
   std::vector<std::string> options;
   for (const std::string_view key : git_records(*keys)) {
@@ -113,25 +115,26 @@ bool is_left_out_path(const std::vector<std::string>& sorted, const std::string&
 }
 
 /// Of `folder / inner`. `inner` is empty, or the path of a submodule with a final '/'.
-Result<bool> has_uncommitted_files(const std::filesystem::path& folder, const std::string& inner,
-                                   const std::vector<std::string>& left_out, std::size_t depth) {
+Result<bool> has_uncommitted_files(const Clock& clock, const std::filesystem::path& folder,
+                                   const std::string& inner, const std::vector<std::string>& left_out,
+                                   std::size_t depth) {
   if (depth > max_submodule_depth) return fail(Errc::too_large, "its submodules are nested too deeply");
   const std::filesystem::path here = folder / inner;
-  const Result<std::string> prefix = run_git(here, {"rev-parse", "--show-prefix"});
+  const Result<std::string> prefix = run_git(clock, here, {"rev-parse", "--show-prefix"});
   if (!prefix) return fail(prefix.error());
-  Result<std::vector<std::string>> words = options_without_filters(here);
+  Result<std::vector<std::string>> words = options_without_filters(clock, here);
   if (!words) return fail(words.error());
   // A submodule has filters of its own, so it is read below.
   words->insert(words->end(), {"status", "--porcelain", "-z", "--no-renames", "--untracked-files=all",
                                "--ignore-submodules=dirty", "--", "."});
-  const Result<std::string> changes = run_git(here, *words);
+  const Result<std::string> changes = run_git(clock, here, *words);
   if (!changes) return fail(changes.error());
   const std::size_t path_start = prefix->size() + 2;  // "XY ", and the prefix without its newline
   for (const std::string_view change : git_records(*changes))
     if (change.size() <= path_start ||
         !is_left_out_path(left_out, inner + std::string(change.substr(path_start))))
       return true;
-  const Result<std::string> files = run_git(here, {"ls-files", "-z", "-v", "--stage"});
+  const Result<std::string> files = run_git(clock, here, {"ls-files", "-z", "-v", "--stage"});
   if (!files) return fail(files.error());
   for (const std::string_view file : git_records(*files)) {  // "H MODE HASH STAGE\tPATH"
     const bool is_watched = file.starts_with("H "), is_submodule = file.substr(1).starts_with(" 160000 ");
@@ -140,7 +143,8 @@ Result<bool> has_uncommitted_files(const std::filesystem::path& folder, const st
     if (is_left_out_path(left_out, path)) continue;
     if (!is_watched) return true;  // after --assume-unchanged or --skip-worktree, git hides its changes
     if (std::error_code error; !std::filesystem::exists(folder / path / ".git", error)) continue;
-    if (Result<bool> found = has_uncommitted_files(folder, path + '/', left_out, depth + 1); !found || *found)
+    if (Result<bool> found = has_uncommitted_files(clock, folder, path + '/', left_out, depth + 1);
+        !found || *found)
       return found;
   }
   return false;
@@ -152,19 +156,25 @@ bool is_below_checkout(std::filesystem::path folder) {
   return true;
 }
 
-}  // namespace
+struct FolderCommit {
+  std::string hash;
+  bool is_dirty = false;  ///< a file that belongs in the package is changed, deleted or untracked
+};
 
-Result<std::optional<FolderCommit>> read_folder_commit(const std::filesystem::path& folder,
+/// None if the folder is in no checkout, or if the commit has none of its files. `file` is that of --file, or empty.
+Result<std::optional<FolderCommit>> read_folder_commit(const Clock& clock,
+                                                       const std::filesystem::path& folder,
                                                        std::vector<std::string> left_out,
                                                        const std::string& file) {
   std::error_code error;
   const std::filesystem::path real = std::filesystem::canonical(folder, error);
   if (error || !is_below_checkout(real)) return std::nullopt;
-  const Result<std::string> head = run_git(real, {"rev-parse", "--verify", "--quiet", "HEAD^{commit}"});
+  const Result<std::string> head =
+      run_git(clock, real, {"rev-parse", "--verify", "--quiet", "HEAD^{commit}"});
   if (!head) return fail(head.error());
   const std::string hash = first_line(*head);
   if (!is_commit_hash(hash)) return std::nullopt;  // nothing has been committed yet
-  const Result<std::string> committed = run_git(real, {"ls-tree", "--name-only", hash});
+  const Result<std::string> committed = run_git(clock, real, {"ls-tree", "--name-only", hash});
   if (!committed) return fail(committed.error());
   if (committed->empty()) return std::nullopt;
   // The file of --file is packed even if .deployignore lists it or its folder.
@@ -172,14 +182,17 @@ Result<std::optional<FolderCommit>> read_folder_commit(const std::filesystem::pa
     return path == file || (path.ends_with('/') && file.starts_with(path));
   });
   std::ranges::sort(left_out);
-  const Result<bool> is_dirty = has_uncommitted_files(real, "", left_out, 0);
+  const Result<bool> is_dirty = has_uncommitted_files(clock, real, "", left_out, 0);
   if (!is_dirty) return fail(is_dirty.error());
   return FolderCommit{hash, *is_dirty};
 }
 
+}  // namespace
+
 void add_folder_commit(CliContext& cli, const std::filesystem::path& folder,
                        const std::vector<std::string>& left_out, Value& body) {
-  const auto commit = read_folder_commit(folder, left_out, string_or_empty(std::as_const(body)["file"]));
+  const auto commit =
+      read_folder_commit(cli.clock, folder, left_out, string_or_empty(std::as_const(body)["file"]));
   if (!commit)
     return cli.terminal.note(fmt::format("{}: its git commit is not recorded: {}\n",
                                          cell_text(std::as_const(body)["service"]),
