@@ -25,6 +25,7 @@ CRON_NAMES = {name: number for names, first in (("jan feb mar apr may jun jul au
                                                 ("sun mon tue wed thu fri sat", 0))
               for number, name in enumerate(names.split(), first)}
 TEAM_RULE = re.compile(r"(until:\d+:)?(audit|rights|mute)")
+OWNER_RULE = re.compile(r"(until:\d+:)?(own:.+|review)")
 MAX_NAMES = 10  # in one line
 
 
@@ -198,6 +199,13 @@ class Downgrade:
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if any((self.state / "packages" / f"{package}.index").exists()
                         for package in [row.get("package"), *row.get("previous", []), *row.get("canaries", {}).values()])],
+            "ignores the rules own: and review of these users and groups":
+                [user["name"] for user in self._rows("access.json", "users") + self._rows("access.json", "groups")
+                 if any(OWNER_RULE.fullmatch(rule["action"]) for rule in user.get("rules", []))],
+            "gives these variables to jobs, although owners have set them":
+                [row["name"] for row in self._rows("vars.json", "vars") if row.get("by_owner") and not row["removed"]],
+            "may run these services under the node's account, although owners have deployed them":
+                [row["service"] for row in self._rows("deployments.json", "deployments") if row.get("owner_packages")],
             "does not roll back the versions on trial of these services":
                 [row["service"] for row in self._rows("deployments.json", "deployments")
                  if row.get("rollout", {}).get("on_trial")],

@@ -147,7 +147,7 @@ class ShellIn(MachinesTest):
         self.ctl.run(f"p2p_admin allow eve shell --node web-1 --as {account}")
         refused = self.ctl.run("runuser -l eve -c 'p2p_admin shell web-1 --in shop'", stdin="echo ran", code=None)
         self.assertEqual(refused.out, "")
-        self.assertIn("admin role", refused.err)
+        self.assertIn("no rule allows own:shop", refused.err)
 
 
 if __name__ == "__main__":

@@ -114,7 +114,7 @@ class ServiceCommands(ApplyCase):
         self.hub.run("allow", "eve", "run", "--as", "root", "--node", "*", "--yes")
         for options in (), ("--node", "web1"):
             ran = self.hub.ran("run", "--in", "shop", *options, "--", 'touch "$DATA_DIR/hers"', env=eve)
-            self.assertIn("requires the admin role", ran.stderr)
+            self.assertIn("no rule allows own:shop", ran.stderr)
         self.hub.run("runbook", "set", "hers", "--in", "shop", "--", 'touch "$DATA_DIR/hers"; echo $PASSWORD')
         self.assertNotEqual(self.hub.ran("run", "--runbook", "hers", env=eve).returncode, 0)
         self.assertEqual(self.marked("hers"), [])

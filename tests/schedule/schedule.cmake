@@ -59,7 +59,7 @@ slow(60 browser.application)
 slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads
   guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)
 slow(30 api.host_limits api.memory api.out_of_memory api.repeat api.secret_rotation api.stop api.stream format load.mixed
-  network.certificates network.remove network.restart network.restore network.rules)
+  network.certificates network.remove network.restart network.restore network.rules network.review)
 slow(190 network.availability network.writer_cut)
 slow(60 network.quorum_exclusive)
 slow(40 network.title)

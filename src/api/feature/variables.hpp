@@ -19,12 +19,29 @@ struct ResolvedVar {
   bool is_secret = false;
 };
 
+struct SharedSecret {
+  std::string name, other_service;
+  std::string machine;  ///< one that receives it
+
+  /// For a user who owns `service`, but not the other one.
+  [[nodiscard]] Error refusal(const std::string& service) const {
+    return {Errc::forbidden,
+            "this version reads the secret " + name + ", which is shared with " + other_service +
+                ", and you do not own that service; ask an administrator to give " + service +
+                " a secret of its own",
+            Value{{"reason", "rule"}}};
+  }
+};
+
 class Variables {
  public:
   /// The value for a job on this machine. Errors name the variable. A worker has no values.
   [[nodiscard]] virtual Result<ResolvedVar> resolve(const std::string& machine, const std::string& name) = 0;
   /// The secrets that select a machine, with their selectors. Without an id: one that joins under a name of its choice.
   [[nodiscard]] virtual std::vector<std::string> secrets_of(const RuleMachine& machine) const = 0;
+  /// The secrets that the service receives on these machines, once for each other service that they are set for.
+  [[nodiscard]] virtual std::vector<SharedSecret> shared_secrets(
+      const std::string& service, const std::vector<std::string>& machines) const = 0;
   /// How many of the variables that are set for a service have no value on a machine.
   [[nodiscard]] virtual std::size_t count_missing(const std::string& machine,
                                                   const std::string& service) const = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/rights.hpp"
 #include "service_layer/dry_run.hpp"
 
 namespace p2p {
@@ -40,10 +41,43 @@ bool needs_start_record(const Request& request) {
          (request.caller->role == Role::admin || request.route->policy.rules != 0);
 }
 
+bool asks_for_dry_run(ApiContext& api, const Request& request) {
+  const Result<Query> query = Query::parse(request.http.query, request.route->query);
+  if (query && preview_of(*query).value_or(nullptr) != nullptr) return true;
+  const Result<Value> body = read_body(api, request);
+  return body && (*body)["dry_run"] == Value(true);
+}
+
+/// A reviewer's dry run is that of an administrator, so that both see the same plan. For anything else the rule does not count.
+Result<CallerPtr> caller_of_change(ApiContext& api, const Request& request) {
+  const RoutePolicy& policy = request.route->policy;
+  if (!policy.is_reviewable() || request.caller->role == Role::admin) return request.caller;
+  const Rights& rights = api.runner.rights();
+  if (rights.may_review(*request.caller) && asks_for_dry_run(api, request)) {
+    auto reviewer = std::make_shared<Caller>(*request.caller);
+    reviewer->role = Role::admin;
+    return reviewer;
+  }
+  const auto others =
+      static_cast<Actions>(rights.actions_held(*request.caller) & ~actions_of(Action::review));
+  if (auto allowed = check_access(policy, *request.caller, others); !allowed) return fail(allowed.error());
+  return request.caller;
+}
+
 void start_change(const ChangeSteps& steps, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  const auto call = std::make_shared<ChangeCall>(api, request, exchange, steps.action);
+  const Result<CallerPtr> caller = caller_of_change(api, request);
+  if (!caller) return respond_error(api, request, exchange, caller.error());
+  Request admitted = request;
+  admitted.caller = *caller;
+  const auto call = std::make_shared<ChangeCall>(api, admitted, exchange, steps.action);
+  if (*caller != request.caller) call->reviewer = request.caller;
   if (auto read = read_change(steps, *call); !read)
     return respond_error(api, request, exchange, read.error());
+  // Only the route knows for certain whether the query or the body decides.
+  if (call->reviewer != nullptr && !call->is_dry_run)
+    return respond_error(
+        api, request, exchange,
+        Error(Errc::forbidden, "a rule for review allows only dry runs", Value{{"reason", "rule"}}));
   NodeAudit& audit = api.node.audit();
   if (!(needs_start_record(request) ? audit.writable() : audit.has_room()))
     return respond_error(api, request, exchange, audit.cannot_record(change_not_started));

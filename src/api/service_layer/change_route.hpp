@@ -43,6 +43,8 @@ class ChangeCall {
   std::vector<std::string> ignored;  ///< the unknown members of a lenient body
   /// `prepare` may change it for both records, the handler for the second. An empty outcome becomes "ok".
   AuditEvent event;
+  /// The user, if the rule `review` has admitted this dry run. `request.caller` then has the admin role.
+  CallerPtr reviewer{};
   bool is_dry_run = false;
   bool handler_records_outcome = false;  ///< for a change that consists of the second record
   int status = 200;                      ///< of a success

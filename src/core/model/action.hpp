@@ -18,7 +18,9 @@ enum class Action : std::uint8_t {
   runbook,
   audit,
   rights,
-  mute
+  mute,
+  own,
+  review
 };
 
 /// A set of actions, with one bit for each.

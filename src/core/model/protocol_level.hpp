@@ -71,6 +71,7 @@ inline constexpr int stateful_level = 17;            ///< `stateful` in service.
 inline constexpr int late_calls_level = 17;          ///< promote_late_calls and start = "debug"
 inline constexpr int rollback_batch_level = 17;      ///< `batch` and `max_failures` of a rollback
 inline constexpr int unhealthy_restarts_level = 17;  ///< restart.if_unhealthy_for
+inline constexpr int owners_level = 17;              ///< the rules `own:` and `review`
 inline constexpr int var_move_level = 17;            ///< `move` and `from` of POST /vars
 
 /// The level of the node with this row of /cluster/nodes. Nodes that announce none have level 1.

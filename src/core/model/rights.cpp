@@ -73,6 +73,31 @@ std::string string_param(const Value& params, std::string_view name) {
   return params[name].is_string() ? params[name].as_string() : std::string();
 }
 
+/// A rule for the action itself comes first, because `own:` allows a deployment only with conditions.
+const Rule* deciding_rule(std::span<const Rule> rules, const WantedAction& act, const RuleMachine* machine) {
+  const Rule* found = nullptr;
+  for (const Rule& rule : rules) {
+    if (!rule.covers(act) || (machine != nullptr && !rule.selects(*machine))) continue;
+    if (rule.kind() == act.action) return &rule;
+    if (found == nullptr) found = &rule;
+  }
+  return found;
+}
+
+/// Each of the services must be named exactly, because no filter or a glob would show the lines of others.
+Result<CallerPtr> admit_to_log(const Rights& rights, const CallerPtr& caller, const Value& services,
+                               const Rights::Nodes& nodes) {
+  if (!services.is_array() || services.size() == 0)
+    return fail(Errc::forbidden, "an owner can read only the log of their service",
+                Value{{"reason", "rule"}, {"hint", "add --service NAME"}});
+  Result<CallerPtr> admitted = caller;
+  for (const Value& service : services.as_array()) {
+    const std::string name = service.is_string() ? service.as_string() : "";
+    if (admitted) admitted = rights.admit(*admitted, {.action = Action::own, .object = name}, nodes);
+  }
+  return admitted;
+}
+
 }  // namespace
 
 std::span<const Rule> Rights::rules_of(const Caller& caller) const {
@@ -86,29 +111,55 @@ Actions Rights::actions_held(const Caller& caller) const {
   Actions held = 0;
   for (const Rule& rule : rules_of(caller))
     if (const std::optional<Action> action = rule.kind()) held |= actions_of(*action);
+  if ((held & actions_of(Action::own)) != 0) held |= actions_of(Action::deploy);
   return held;
+}
+
+bool Rights::may_review(const Caller& caller) const {
+  return caller.role == Role::admin || (actions_held(caller) & actions_of(Action::review)) != 0;
+}
+
+bool Rights::is_admitted_as_owner(const Caller& admitted) const {
+  return std::ranges::any_of(rules_of(admitted), [&admitted](const Rule& rule) {
+    return rule.kind() == Action::own && std::ranges::count(admitted.rules, rule.id) > 0;
+  });
+}
+
+std::vector<std::string> Rights::owned_services(std::string_view user, const std::string& node) const {
+  std::vector<std::string> services;
+  const auto holder = holders_.find(user);
+  if (holder == holders_.end()) return services;
+  const RuleMachine machine = find_({node}).at(0);
+  for (const Rule& rule : holder->second.rules)
+    if (rule.kind() == Action::own && rule.selects(machine)) add_once(services, rule.owned_service());
+  return services;
 }
 
 Result<CallerPtr> Rights::admit(const CallerPtr& caller, const WantedAction& act, const Nodes& nodes) const {
   if (caller->role == Role::admin) return caller;
   const std::span<const Rule> rules = rules_of(*caller);
-  const auto first = std::ranges::find_if(rules, [&](const Rule& rule) { return rule.covers(act); });
-  if (first == rules.end()) return fail(beyond_rules(*caller, rules, act, nodes));
+  const Rule* const first = deciding_rule(rules, act, nullptr);
+  if (first == nullptr) return fail(beyond_rules(*caller, rules, act, nodes));
   if (nodes.empty()) return relying_on(*caller, {first->id});
   std::vector<std::string> deciding;
   Nodes beyond, older;
   for (const RuleMachine& machine : find_(nodes)) {
-    const auto rule =
-        std::ranges::find_if(rules, [&](const Rule& each) { return each.allows(act, machine); });
-    if (rule == rules.end())
+    const Rule* const rule = deciding_rule(rules, act, &machine);
+    if (rule == nullptr)
       beyond.push_back(machine.id);
     else
       add_once(deciding, rule->id);
-    if (rule != rules.end() && !rule->has_effect_on(machine)) older.push_back(machine.id);
+    if (rule != nullptr && !rule->has_effect_on(machine)) older.push_back(machine.id);
   }
   if (!beyond.empty()) return fail(beyond_rules(*caller, rules, act, beyond));
   if (!older.empty()) return fail(older_than_rules(older));
   return relying_on(*caller, deciding);
+}
+
+Result<CallerPtr> Rights::admit_to_service(const CallerPtr& caller, Role role, const std::string& service,
+                                           const Nodes& nodes) const {
+  if (covers(caller->role, role)) return caller;
+  return admit(caller, {.action = Action::own, .object = service}, nodes);
 }
 
 Result<CallerPtr> Rights::admit_call(const CallerPtr& caller, const MethodPath& path, const Value& params,
@@ -129,15 +180,23 @@ Result<CallerPtr> Rights::admit_call(const CallerPtr& caller, const MethodPath& 
     const Result<CallerPtr> by_call = admit(caller, {.action = Action::call, .object = path.text()}, nodes);
     return by_call ? by_call : admitted;
   }
+  if (is("read_log") && (actions_held(*caller) & actions_of(Action::own)) != 0) {
+    Result<CallerPtr> by_call = admit(caller, {.action = Action::call, .object = path.text()}, nodes);
+    return by_call ? by_call : admit_to_log(*this, caller, params["service"], nodes);
+  }
   if (!has_own_action(path)) return admit(caller, {.action = Action::call, .object = path.text()}, nodes);
   if (is("read_journal")) return admit(caller, {.action = Action::logs}, nodes);
   if (is("service_action") && params["service_name"].is_string())
     return admit(caller, {.action = Action::unit, .object = params["service_name"].as_string()}, nodes);
-  if (is("start_command") && !caller->job.empty() && params["job"] == Value(caller->job))
-    return admit_job(caller, string_param(params, "user"), params["reboot"], nodes);
+  if (is("start_command") && !caller->job.empty() && params["job"] == Value(caller->job)) {
+    const std::string service = string_param(params, "service"), account = string_param(params, "user");
+    if (!service.empty() && account.empty() && params["reboot"].is_null())
+      return admit(caller, {.action = Action::own, .object = service}, nodes);
+    return admit_job(caller, account, params["reboot"], nodes);
+  }
   if (is("list_jobs") || is("get_job") || is("read_job") || is("cancel_job") ||
       is("retry_job")) {  // these show only her own jobs
-    for (const Action action : {Action::reboot, Action::run, Action::unit, Action::runbook})
+    for (const Action action : {Action::reboot, Action::run, Action::unit, Action::runbook, Action::own})
       if (Result<CallerPtr> admitted = admit(caller, {.action = action, .is_follow_up = true}, {}))
         return admitted;
     return admit(caller, {.action = Action::run, .is_follow_up = true}, {});
@@ -164,7 +223,7 @@ bool Rights::confirms(const TokenOrigin& credential, const WantedAction& act, co
   const RuleMachine machine = find_({node}).at(0);
   return std::ranges::any_of(holder->second.rules, [&](const Rule& rule) {
     return std::ranges::find(credential.rules, rule.id) != credential.rules.end() &&
-           rule.allows(act, machine);
+           rule.allows(act, machine) && (rule.kind() != Action::own || rule.has_effect_on(machine));
   });
 }
 

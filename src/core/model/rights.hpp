@@ -42,6 +42,12 @@ class Rights {
   [[nodiscard]] std::span<const Rule> rules_of(const Caller& caller) const;
   /// The actions that the caller may do on some machine by a rule.
   [[nodiscard]] Actions actions_held(const Caller& caller) const;
+  /// Whether the caller may read all that `export` shows: as an administrator, or by a rule for `review`.
+  [[nodiscard]] bool may_review(const Caller& caller) const;
+  /// Whether `admit` has relied on a rule for `own:`. Such work must stay within the service's own account.
+  [[nodiscard]] bool is_admitted_as_owner(const Caller& admitted) const;
+  /// The services that the user of this name owns on a machine.
+  [[nodiscard]] std::vector<std::string> owned_services(std::string_view user, const std::string& node) const;
 
   [[nodiscard]] const Holders& holders() const noexcept { return holders_; }
 
@@ -49,7 +55,10 @@ class Rights {
   /// will do. Otherwise forbidden, with the nodes that are beyond her rights.
   [[nodiscard]] Result<CallerPtr> admit(const CallerPtr& caller, const WantedAction& act,
                                         const Nodes& nodes) const;
-  /// The same for a call of a method that needs the role `needed`, which the caller lacks. Scopes are not checked.
+  /// Admits a caller who has `role`, or owns the service on each of `nodes`.
+  [[nodiscard]] Result<CallerPtr> admit_to_service(const CallerPtr& caller, Role role,
+                                                   const std::string& service, const Nodes& nodes) const;
+  /// The same as `admit` for a call of a method that needs the role `needed`, which the caller lacks. Scopes are not checked.
   [[nodiscard]] Result<CallerPtr> admit_call(const CallerPtr& caller, const MethodPath& path,
                                              const Value& params, Role needed, const Nodes& nodes) const;
   /// The same for a job: a command under `account`, or `reboot`, which is that member of the job's request.

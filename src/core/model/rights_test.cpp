@@ -121,6 +121,59 @@ TEST(Rights, one_rule_must_match_action_machine_and_account_together) {
   }
 }
 
+TEST(Rights, an_owner_reaches_one_service_and_a_reviewer_none_whatever_the_other_rules_are) {
+  constexpr std::array<const char*, 5> actions{"own:shop", "own:db", "deploy:shop", "review", "mute"};
+  constexpr std::array<const char*, 2> nodes{"web-1", "web-2"}, services{"shop", "db"};
+  std::size_t as_owner = 0, despite_ownership = 0;
+  for (unsigned seed = 1; seed <= 500; ++seed) {
+    SCOPED_TRACE(seed);
+    std::minstd_rand random(seed);
+    const auto any = [&](const auto& words) { return words.at(random() % words.size()); };
+    std::vector<Rule> rules(random() % 6);
+    for (std::size_t i = 0; i < rules.size(); ++i)
+      rules[i] = {.id = std::to_string(i), .action = any(actions), .nodes = {any(nodes)}};
+    const Rights rights = rights_of_eve(rules);
+    const std::string service = any(services);
+    const auto has = [&](const std::string& action) {
+      return std::ranges::any_of(
+          rules, [&](const Rule& rule) { return rule.action == action && rule.nodes.at(0) == "web-1"; });
+    };
+    const bool owns = has("own:" + service), deploys = has("deploy:" + service);
+    const auto eve = eve_as();
+    eve->job = "j";
+    const auto deployer = rights.admit(eve, {.action = Action::deploy, .object = service}, {"web-1"});
+    ASSERT_EQ(deployer.has_value(), owns || deploys);
+    if (deployer) {
+      EXPECT_EQ(rights.is_admitted_as_owner(**deployer), !deploys);
+    }
+    as_owner += owns && !deploys ? 1 : 0;
+    despite_ownership += owns && deploys ? 1 : 0;
+    EXPECT_EQ(rights.admit_to_service(eve, Role::operator_, service, {"web-1"}).has_value(), owns);
+    EXPECT_EQ(std::ranges::count(rights.owned_services("eve", "web-1"), service), owns ? 1 : 0);
+    EXPECT_EQ(may_call_system(rights, eve, "read_log", {{"service", Value::array({service})}}), owns);
+    EXPECT_EQ(may_call_system(rights, eve, "start_command", {{"job", "j"}, {"service", service}}), owns);
+    for (const Value& filter :
+         {Value(), Value(service), Value::array(), Value::array({"*"}), Value::array({service, "billing"})})
+      EXPECT_FALSE(may_call_system(rights, eve, "read_log", {{"service", filter}}));
+    EXPECT_FALSE(may_call_system(rights, eve, "start_command", {{"job", "j"}}));
+    EXPECT_FALSE(may_call_system(rights, eve, "start_command",
+                                 {{"job", "j"}, {"service", service}, {"user", "root"}}));
+    for (const char* method : {"read_journal", "read_audit", "execute_command", "list_processes"})
+      EXPECT_FALSE(may_call_system(rights, eve, method, {{"service", Value::array({service})}}));
+    EXPECT_EQ(rights.may_review(*eve), std::ranges::count(rules, "review", &Rule::action) > 0);
+  }
+  EXPECT_GT(as_owner, 20U);
+  EXPECT_GT(despite_ownership, 2U);
+}
+
+TEST(Rights, ownership_has_no_effect_on_a_machine_that_would_not_confine_the_service) {
+  const RuleMachine older{.id = "web-1", .lacks_owners = true};
+  EXPECT_FALSE(Rule{.action = "own:shop"}.has_effect_on(older));
+  EXPECT_TRUE(Rule{.action = "deploy:shop"}.has_effect_on(older));
+  EXPECT_FALSE((Rule{.action = "own:system", .nodes = {"*"}}.check()));
+  EXPECT_FALSE((Rule{.action = "review", .nodes = {"web-1"}}.check()));
+}
+
 TEST(Rights, a_runbook_rule_admits_only_the_calls_of_that_runbooks_job) {
   const Rights rights = rights_of_eve({{.id = "a", .action = "runbook:vacuum", .nodes = {"web-1"}},
                                        {.id = "b", .action = "runbook:reindex", .nodes = {"db-1"}}});

@@ -15,9 +15,9 @@ namespace {
 using rule_terms::fits_glob;
 using rule_terms::is_made_of;
 
-constexpr std::array<std::string_view, 13> action_words{"run",   "shell",  "cp",    "forward", "reboot",
+constexpr std::array<std::string_view, 15> action_words{"run",   "shell",  "cp",    "forward", "reboot",
                                                         "logs",  "unit:",  "call:", "deploy:", "runbook:",
-                                                        "audit", "rights", "mute"};
+                                                        "audit", "rights", "mute",  "own:",    "review"};
 constexpr std::string_view packaged_account = "p2p_admin";
 
 /// The methods that `call:system/*` opens, and that show or change the work of others.
@@ -104,9 +104,9 @@ Result<WantedAction> WantedAction::parse(std::string_view text) {
   const std::optional<Action> action = action_in(text);
   if (!action)
     return invalid_rule(
-        fmt::format("action {}: expected run, shell, cp, forward, reboot, logs, audit, rights, mute, "
+        fmt::format("action {}: expected run, shell, cp, forward, reboot, logs, audit, rights, mute, review, "
                     "unit:NAME, call:SERVICE/METHOD, "
-                    "deploy:SERVICE or runbook:NAME",
+                    "deploy:SERVICE, own:SERVICE or runbook:NAME",
                     text.substr(0, 64)));
   WantedAction act{.action = *action, .object = object_in(text)};
   if (act.action == Action::unit && !is_made_of(act.object, "@._:\\-*?[]!"))
@@ -115,6 +115,8 @@ Result<WantedAction> WantedAction::parse(std::string_view text) {
     return invalid_rule("call: expected SERVICE/METHOD, as in call:shop/flush_cache or 'call:shop/*'");
   if (act.action == Action::deploy && !is_service_name(act.object))
     return invalid_rule("deploy: expected the name of one service, as in deploy:shop");
+  if (act.action == Action::own && (!is_service_name(act.object) || act.object == "system"))
+    return invalid_rule("own: expected the name of one service other than system, as in own:shop");
   if (act.action == Action::runbook && !is_runbook_name(act.object))
     return invalid_rule("runbook: expected the name of one runbook, as in runbook:vacuum");
   return act;
@@ -122,8 +124,11 @@ Result<WantedAction> WantedAction::parse(std::string_view text) {
 
 std::optional<Action> Rule::kind() const { return action_in(action); }
 
+std::string Rule::owned_service() const { return kind() == Action::own ? object_in(action) : ""; }
+
 bool Rule::covers(const WantedAction& act) const {
-  if (kind() != act.action) return false;
+  const bool is_owner_deploying = kind() == Action::own && act.action == Action::deploy;
+  if (kind() != act.action && !is_owner_deploying) return false;
   if (act.is_follow_up) return true;
   switch (act.action) {
     case Action::run:
@@ -134,6 +139,7 @@ bool Rule::covers(const WantedAction& act) const {
     case Action::audit:
     case Action::rights:
     case Action::mute:
+    case Action::review:
     case Action::logs: return true;
     case Action::unit: return fits_glob(with_unit_suffix(object_in(action)), with_unit_suffix(act.object));
     case Action::call: {
@@ -141,6 +147,7 @@ bool Rule::covers(const WantedAction& act) const {
       return path && !has_own_action(*path) && fits_glob(object_in(action), path->text());
     }
     case Action::runbook:
+    case Action::own:
     case Action::deploy: return act.object == object_in(action);
   }
   return false;
@@ -148,9 +155,10 @@ bool Rule::covers(const WantedAction& act) const {
 
 bool Rule::selects(const RuleMachine& machine) const { return SelectionView{nodes, labels}.selects(machine); }
 
-/// The coordinator alone decides about deployments and mutes, so the machine's release does not matter.
+/// The coordinator alone decides about deployments, mutes and reviews, so the machine's release does not matter.
 bool Rule::has_effect_on(const RuleMachine& machine) const {
-  if (kind() == Action::deploy || kind() == Action::mute) return true;
+  if (kind() == Action::deploy || kind() == Action::mute || kind() == Action::review) return true;
+  if (kind() == Action::own && machine.lacks_owners) return false;
   if (machine.lacks_teams && (!group.empty() || kind() == Action::audit || kind() == Action::rights))
     return false;
   return !(machine.is_older || (machine.lacks_runbooks && (expires || kind() == Action::runbook)));
@@ -178,6 +186,8 @@ Result<void> Rule::check() const {
   if (act->action == Action::rights && (!labels.empty() || nodes != std::vector<std::string>{"*"}))
     return invalid_rule(
         "rights: the list of users and rules belongs to the whole cluster; omit --node and --label");
+  if (act->action == Action::review && (!labels.empty() || nodes != std::vector<std::string>{"*"}))
+    return invalid_rule("review: a cluster file describes the whole cluster; omit --node and --label");
   if (auto checked = check_rule_account(*act, account); !checked) return checked;
   return SelectionView{nodes, labels}.check_terms();
 }
@@ -203,6 +213,11 @@ std::vector<std::string> Rule::warnings() const {
     all.emplace_back(
         "the audit log contains the commands of all users with their arguments, including any password typed "
         "there");
+  if (kind() == Action::review)
+    all.emplace_back(
+        "this rule shows the plain values of all variables and the commands of all runbooks, including any "
+        "password "
+        "written there");
   for (const auto& [method, effect] : far_reaching_methods)
     if (covers({.action = Action::call, .object = std::string(method)}))
       all.push_back(fmt::format("this rule lets its user call {}, which {}", method, effect));

@@ -27,7 +27,7 @@ namespace p2p {
 /// What a user wants to do.
 struct WantedAction {
   Action action = Action::run;
-  std::string object{};   ///< the unit, SERVICE/METHOD, the service to deploy, or the runbook
+  std::string object{};   ///< the unit, SERVICE/METHOD, the service to deploy or to own, or the runbook
   std::string account{};  ///< empty: the node's own
   std::uint16_t port = 0;
   /// It only returns to the user's own earlier work, such as a shell or a job, so the account does not matter. Whoever sets
@@ -64,6 +64,11 @@ struct Rule {
   /// The two halves of `allows`.
   [[nodiscard]] bool covers(const WantedAction& act) const;
   [[nodiscard]] bool selects(const RuleMachine& machine) const;
+
+  /// Whether its action belongs to the whole cluster, so that it selects all machines.
+  [[nodiscard]] bool is_cluster_wide() const { return kind() == Action::rights || kind() == Action::review; }
+  /// The service of a rule for `own:`; otherwise empty.
+  [[nodiscard]] std::string owned_service() const;
 
   /// False if the machine's release ignores this rule.
   [[nodiscard]] bool has_effect_on(const RuleMachine& machine) const;

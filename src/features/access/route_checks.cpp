@@ -34,8 +34,10 @@ Result<void> prepare_named_change(ChangeCall& call) {
 Result<void> prepare_removal(NoBody&, ChangeCall& call) { return prepare_named_change(call); }
 
 Result<void> admit_to_rights(ApiContext& api, const Request& request) {
+  const Rights& rights = api.runner.rights();
+  const bool is_review = request.route->policy.is_reviewable() && rights.may_review(*request.caller);
   const Result<CallerPtr> admitted =
-      api.runner.rights().admit(request.caller, {.action = Action::rights}, {});
+      rights.admit(request.caller, {.action = is_review ? Action::review : Action::rights}, {});
   if (!admitted) return fail(admitted.error());
   if (request.caller->role == Role::admin) return {};
   if (!api.node.audit().writable()) return fail(api.node.audit().cannot_record("nothing was read"));

@@ -8,6 +8,7 @@
 #include "feature/service_impact.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
+#include "model/rights.hpp"
 #include "service_layer/dry_run.hpp"
 #include "service_layer/lists/node_filter.hpp"
 
@@ -48,6 +49,16 @@ void run_here(ControlContext& node, ServiceAction action, const AuditEvent& even
   node.audit.run_recorded(event, run, std::move(done));
 }
 
+/// Makes `event` name the rules of an owner.
+Result<void> admit_command(const ControlContext& node, AuditEvent& event,
+                           const std::vector<std::string>& ids) {
+  Result<CallerPtr> admitted = node.peers.rights().admit_to_service(
+      event.caller, policies::control_services.min_role, event.object, ids);
+  if (!admitted) return fail(admitted.error());
+  event.caller = *std::move(admitted);
+  return {};
+}
+
 Result<void> check_may_command(const ControlContext& node, const std::vector<std::string>& ids) {
   const auto is_other = [&](const std::string& id) { return id != node.facts.node_id; };
   return std::ranges::any_of(ids, is_other) ? node.leadership.check_may_order() : Result<void>();
@@ -85,8 +96,9 @@ Result<Value> preview_action(ServiceAction action, const std::string& name, cons
 void run_on_nodes(ControlContext& node, ServiceAction action, const AuditEvent& event,
                   std::vector<std::string> nodes, const Preview& preview, NodeDone respond) {
   if (auto allowed = check_may_command(node, nodes); !allowed) return respond(fail(allowed.error()));
-  const Value order{
+  Value order{
       {"service", event.object}, {"act", action_name(action)}, {"actor", forwarded_actor(*event.caller)}};
+  if (!event.caller->rules.empty()) order.set("user_id", event.caller->user_id);
   const auto run = [&node, action, event, order, preview](std::size_t, const std::string& id, NodeDone done) {
     if (node.peers.revocations().is_revoked(*event.caller))
       return done(fail(Errc::unauthenticated, "revoked"));
@@ -144,11 +156,13 @@ void run_command(ControlContext& node, ApiContext& api, const Request& request, 
     return respond_error(api, request, exchange, empty.error());
   Result<NodeFilter> filter = NodeFilter::read(*query, query->all("status"));
   if (!filter) return respond_error(api, request, exchange, filter.error());
-  const AuditEvent event =
+  AuditEvent event =
       make_audit_event(request, audit_action_of(Action), std::string(request.path_params[0].substr(0, 128)));
   const bool is_here = query->canonical_text(impact_parameters).empty();
   const std::vector<std::string> ids =
       is_here ? std::vector{node.facts.node_id} : filtered_node_ids(node, *filter);
+  if (auto admitted = admit_command(node, event, ids); !admitted)
+    return respond_error(api, request, exchange, admitted.error());
   const auto options = ImpactOptions::read(api, request, exchange);
   if (!options) return;
   const Preview preview = options->is_dry_run ? std::make_shared<Differences>() : nullptr;
@@ -171,9 +185,15 @@ void run_for_peer(ControlContext& node, bool is_dry_run, const PeerCall& call, N
     return reply(fail(Errc::invalid_request,
                       "refused a malformed service command from another node: expected the fields service, "
                       "act and actor; check that both nodes run the same release"));
-  const Result<AuditEvent> event =
-      forwarded_event(call, audit_action_of(*action), service.as_string().substr(0, 128));
+  Result<AuditEvent> event =
+      forwarded_event(call, audit_action_of(*action), service.as_string().substr(0, 128), Role::viewer);
   if (!event) return reply(fail(event.error()));
+  // The scope of the route lets only a coordinator send this.
+  auto user = std::make_shared<Caller>(*event->caller);
+  if (const Value& id = call.body["user_id"]; id.kind() == Value::Kind::integer) user->user_id = id.as_int();
+  event->caller = std::move(user);
+  if (auto admitted = admit_command(node, *event, {node.facts.node_id}); !admitted)
+    return reply(fail(admitted.error()));
   if (is_dry_run) return reply(check_here(node, *action, *event));
   run_here(node, *action, *event, std::move(reply));
 }
@@ -183,31 +203,32 @@ void run_for_peer(ControlContext& node, bool is_dry_run, const PeerCall& call, N
 void add_service_command_routes(ControlContext& node) {
   node.peers.handle(command_route, std::bind_front(&run_for_peer, std::ref(node), false));
   node.peers.handle(service_preview_route, std::bind_front(&run_for_peer, std::ref(node), true));
+  constexpr RoutePolicy policy = policies::for_owners(policies::control_services);
   const std::vector<std::string_view> command_query{"node", "role", "tag", "service", "status", "dry_run"};
   std::vector<std::string_view> disable_query = command_query;
   disable_query.emplace_back("keep_available");
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/admin/services/{name}/reload",
-       .handler = bound(&run_command<ServiceAction::reload>, node), .policy = policies::control_services,
+       .handler = bound(&run_command<ServiceAction::reload>, node), .policy = policy,
        .query = command_query, .accepts_idempotency_key = true,
        .doc = {.id = "reloadService", .tag = "Administration", .summary = "Reload a service",
                .response = "ServiceCommandResult",
                .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/services/{name}/restart",
-       .handler = bound(&run_command<ServiceAction::restart>, node), .policy = policies::control_services,
+       .handler = bound(&run_command<ServiceAction::restart>, node), .policy = policy,
        .query = command_query, .accepts_idempotency_key = true,
        .doc = {.id = "restartService", .tag = "Administration", .summary = "Restart a service",
                .response = "ServiceCommandResult",
                .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/services/{name}/enable",
-       .handler = bound(&run_command<ServiceAction::enable>, node), .policy = policies::control_services,
+       .handler = bound(&run_command<ServiceAction::enable>, node), .policy = policy,
        .query = command_query, .accepts_idempotency_key = true,
        .doc = {.id = "enableService", .tag = "Administration", .summary = "Start a disabled service",
                .response = "ServiceCommandResult",
                .errors = {Errc::service_not_found, Errc::conflict, Errc::audit_unavailable}}},
       {.verb = "POST", .pattern = "/admin/services/{name}/disable",
-       .handler = bound(&run_command<ServiceAction::disable>, node), .policy = policies::control_services,
+       .handler = bound(&run_command<ServiceAction::disable>, node), .policy = policy,
        .query = disable_query, .accepts_idempotency_key = true,
        .doc = {.id = "disableService", .tag = "Administration",
                .summary = "Stop a service until it is enabled", .response = "ServiceCommandResult",

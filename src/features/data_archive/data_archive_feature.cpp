@@ -9,6 +9,7 @@
 #include "feature/placements.hpp"
 #include "hosting/services_folder.hpp"
 #include "model/method_path.hpp"
+#include "model/rights.hpp"
 
 namespace p2p {
 namespace {
@@ -38,6 +39,7 @@ class DataArchiveFeature final : public Feature {
     for (const bool is_restore : {false, true})
       node.channels.add({.name = is_restore ? "restore" : "backup",
                          .open = std::bind_front(&DataArchiveFeature::open, this, is_restore),
+                         .admit = std::bind_front(&DataArchiveFeature::admit_owner, this),
                          .protocol_level = data_archive_level});
     add_data_plan_route(node);
   }
@@ -52,6 +54,13 @@ class DataArchiveFeature final : public Feature {
   }
 
  private:
+  [[nodiscard]] Result<CallerPtr> admit_owner(const ChannelRequest& request) const {
+    const Value& service = request.params["service"];
+    return node_.peers.rights().admit(
+        request.caller, {.action = Action::own, .object = service.is_string() ? service.as_string() : ""},
+        {request.node});
+  }
+
   /// A service that is deployed elsewhere may have left data here, or may be about to move here.
   [[nodiscard]] Result<std::string> folder_of(const std::string& service) const {
     if (!node_.services_folder.first_scan_done()) return fail(not_scanned(service));
@@ -98,6 +107,9 @@ class DataArchiveFeature final : public Feature {
         .kind = is_restore ? "restore" : "backup",
         .params = Value{{"service", *folder}, {"live", *operation == DataOperation::live_backup}},
         .service = TaskService{.name = *folder, .needs_only_data = true}};
+    if (request.is_by_rule())
+      task.service->owned_services =
+          node_.peers.rights().owned_services(request.caller->subject, request.node);
     task.descriptors.push_back(std::move(ends->second));
     node_.channels.start_task(std::move(task), std::move(done));
   }

@@ -5,6 +5,7 @@
 #include "framework/service_registry.hpp"
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
+#include "model/rights.hpp"
 #include "service_layer/change_route.hpp"
 
 namespace p2p {
@@ -43,6 +44,19 @@ Result<DataPlan> checked_plan(const DataArchiveContext& node, const Availability
   return plan;
 }
 
+/// An owner is refused here, because the move would fail only after the data has been replaced.
+Result<DataPlan> plan_for(const CallerPtr& user, const DataArchiveContext& node, Result<DataPlan> plan) {
+  if (!plan) return plan;
+  if (auto admitted = node.peers.rights().admit_to_service(user, Role::admin, plan->service, {plan->node});
+      !admitted)
+    return fail(admitted.error());
+  if (plan->needs_move && user->role != Role::admin)
+    return fail(Errc::forbidden,
+                "restoring on " + plan->node + " moves the copy there, which requires the admin role",
+                Value{{"reason", "role"}});
+  return plan;
+}
+
 void respond_with_plan(DataArchiveContext& node, ApiContext& api, const Request& request,
                        HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
@@ -50,8 +64,12 @@ void respond_with_plan(DataArchiveContext& node, ApiContext& api, const Request&
   auto respond = document_responder<DataPlan>(api, request, exchange);
   const Result<DataPlanRequest> asked = read_plan_request(node, request.path_params[0], *query);
   if (!asked) return respond(fail(asked.error()));
-  node.maintenance->survey(
-      [&node, respond, asked = *asked](const Availability& now) { respond(checked_plan(node, now, asked)); });
+  if (auto admitted = node.peers.rights().admit_to_service(request.caller, Role::admin, asked->service, {});
+      !admitted)
+    return respond(fail(admitted.error()));
+  node.maintenance->survey([&node, respond, user = request.caller, asked = *asked](const Availability& now) {
+    respond(plan_for(user, node, checked_plan(node, now, asked)));
+  });
 }
 
 }  // namespace
@@ -60,7 +78,7 @@ void add_data_plan_route(DataArchiveContext& node) {
   Route route{.verb = "GET",
               .pattern = "/data-plans/{service}",
               .handler = bound(&respond_with_plan, node),
-              .policy = policies::manage_nodes,
+              .policy = policies::for_owners(policies::manage_nodes),
               .query = {"operation", "node"}};
   route.doc = {
       .id = "planDataTransfer",

@@ -155,6 +155,10 @@ class JobsFeature final : public Feature, public JobSubmitter {
   [[nodiscard]] Result<CallerPtr> admit_input(const Peers& peers, const ChannelRequest& request) const {
     Result<CallerPtr> admitted =
         peers.rights().admit(request.caller, {.action = Action::run, .is_follow_up = true}, {request.node});
+    if (const Result<CallerPtr> owner = peers.rights().admit(
+            request.caller, {.action = Action::own, .is_follow_up = true}, {request.node});
+        !admitted && owner)
+      admitted = owner;
     if (!admitted || request.is_relayed || jobs_.is_job_of(*request.caller, text_in(request.params["job"])))
       return admitted;
     return fail(Errc::not_found, "job: " + peers.self() + " has no such job of " + request.caller->subject);

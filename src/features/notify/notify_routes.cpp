@@ -4,8 +4,8 @@
 #include "feature/job_spec.hpp"
 #include "fleet/table_preview.hpp"
 #include "model/protocol_level.hpp"
+#include "model/rule_selection.hpp"
 #include "model/selection_arguments.hpp"
-#include "notify/mute_rights.hpp"
 #include "notify/notifier.hpp"
 #include "notify/notify_differences.hpp"
 #include "service_layer/dry_run.hpp"
@@ -119,20 +119,24 @@ Result<void> Notifier::admit_mute(MuteRequest& asked, ChangeCall& call) const {
 
 Result<NotifyListing> Notifier::list(const Caller& reader) {
   if (const auto table = table_.read(); !table) return fail(table.error());
-  NotifyListing all{.is_limited = reader.role != Role::admin};
+  NotifyListing all{.is_limited = !node_.peers.rights().may_review(reader)};
   const std::vector<RuleMachine> known = machines();
   const auto is_shown = [&, rules = mute_rules(reader)](const Selection& mute) {
     return !all.is_limited || std::ranges::any_of(rules, [&](const Rule& rule) {
       const auto is_shared = [&](const RuleMachine& each) {
         return rule.selects(each) && mute.selects(each);
       };
-      return may_end_mute(mute, rule, known) || std::ranges::any_of(known, is_shared);
+      return is_within_rule(mute, rule, known) || std::ranges::any_of(known, is_shared);
     });
   };
   for (const NotifyReceiver& to : table_.snapshot().receivers) {
     if (all.is_limited) break;
     const auto [waiting, dropped, error, answer, refusal] = backlog(to);
-    all.receivers.push_back({to, waiting, dropped, error, answer, refusal});
+    // Errors and answers may quote the secret URL.
+    if (reader.role == Role::admin)
+      all.receivers.push_back({to, waiting, dropped, error, answer, refusal});
+    else
+      all.receivers.push_back({to, waiting, dropped});
   }
   for (const KeptValue& row : table_.snapshot().receivers.skipped)
     if (!all.is_limited) all.skipped.push_back(name_member(row.value));
@@ -236,7 +240,7 @@ void Notifier::unmute(const RouteChange<UnmuteRequest, EndedMutes>& change) {
       for (const Rule& rule : mute_rules(user)) {
         const auto ends = [&, within = selection_within(asked.selection, rule)](const NotifyMute& old) {
           return (asked.is_all || is_asked(old) || within == old.selection) &&
-                 may_end_mute(old.selection, rule, known);
+                 is_within_rule(old.selection, rule, known);
         };
         if (std::erase_if(table.mutes, ends) > 0) record_mute_rule(rule, change.call().event);
       }
@@ -269,7 +273,7 @@ std::vector<Route> Notifier::routes() {
   const std::vector errors{Errc::not_found, Errc::conflict};
   // clang-format off
   return {
-      {.verb = "GET", .pattern = "/notify", .handler = show, .policy = manage_mutes,
+      {.verb = "GET", .pattern = "/notify", .handler = show, .policy = policies::reviewable(manage_mutes),
        .doc = {.id = "listReceivers", .tag = "Administration", .summary = "List the receivers of notifications, and the mutes",
                .response_type = &NotifyListing::document}},
       audited("notify.set", &Notifier::set,

@@ -92,7 +92,7 @@ void add_settings_comparison(NodeContext& node, const std::function<void(NodeDon
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/cluster/config", .handler = with_where(compare),
-       .policy = {.min_role = Role::admin, .scope = "read:cluster"},
+       .policy = policies::reviewable({.min_role = Role::admin, .scope = "read:cluster"}),
        .doc = {.id = "compareConfig", .tag = "Cluster", .summary = "Compare the settings of nodes",
                .description = "`keys` has each distinct entry of `GET /config` once, with its `nodes`. `failed` lists the nodes that could not be read. `stored` has the values of `config set`, also those that are overridden or wait for a restart.",
                .body = R"({"type": "object", "properties": {"select": {"$ref": "#/components/schemas/Selector"}}})",

@@ -114,6 +114,9 @@ void OpenShells::start(const ChannelRequest& request, const std::string& service
   if (!service.empty()) {
     // The choice of a machine for a client that has named none leaves out those whose data is missing.
     task.service = TaskService{.name = service, .may_fill_lost_data = true};
+    if (request.is_by_rule())
+      task.service->owned_services =
+          node_.peers.rights().owned_services(request.caller->subject, request.node);
     done = with_deadline(node_, service, std::move(done));
   }
   node_.channels.start_task(std::move(task), std::move(done));
@@ -135,8 +138,10 @@ Result<UniqueFd> OpenShells::attach(const std::string& id, const ChannelRequest&
   if (!request.user.empty() && request.user != owner.account)
     return fail(Errc::invalid_params, "--as " + request.user + ": the shell runs under another account");
   if (request.is_by_rule()) {  // her rule for another account must not be enough
-    const Result<CallerPtr> admitted = node_.peers.rights().admit(
-        request.caller, {.action = Action::shell, .account = owner.account}, {request.node});
+    const WantedAction act = owner.service.empty()
+                                 ? WantedAction{.action = Action::shell, .account = owner.account}
+                                 : WantedAction{.action = Action::own, .object = owner.service};
+    const Result<CallerPtr> admitted = node_.peers.rights().admit(request.caller, act, {request.node});
     if (!admitted) return fail(admitted.error());
   }
   owner.attached_with = request.caller->credential;

@@ -25,9 +25,10 @@ class ShellFeature final : public Feature {
     node.channels.add({.name = "shell",
                        .open = std::bind_front(&ShellFeature::open_shell, this),
                        .admit = std::bind_front(&ShellFeature::admit, this, "attach")});
-    // A kind of its own, because release 1.4.0 would ignore a parameter and start an ordinary shell. No rule admits to it.
+    // A kind of its own, because release 1.4.0 would ignore a parameter and start an ordinary shell.
     node.channels.add({.name = "shell.in",
                        .open = std::bind_front(&ShellFeature::open_shell_in_service, this),
+                       .admit = std::bind_front(&ShellFeature::admit_owner, this),
                        .protocol_level = in_service_level});
     node.channels.add({.name = "recording",
                        .open = std::bind_front(&ShellFeature::open_recording, this),
@@ -47,11 +48,22 @@ class ShellFeature final : public Feature {
     Result<CallerPtr> admitted = node_.peers.rights().admit(
         request.caller, {.action = Action::shell, .account = request.user, .is_follow_up = is_earlier},
         {request.node});
+    if (const Result<CallerPtr> owner = node_.peers.rights().admit(
+            request.caller, {.action = Action::own, .is_follow_up = true}, {request.node});
+        is_earlier && !admitted && owner)
+      admitted = owner;
     if (!admitted || !is_earlier || request.node != node_.peers.self()) return admitted;
     const Result<std::string> id = read_shell_id(request.params, member);
     if (!id) return fail(id.error());
     if (recordings_.belongs_to(*id, *request.caller)) return admitted;
     return fail(Errc::not_found, request.node + " has no shell " + *id + " of " + request.caller->subject);
+  }
+
+  [[nodiscard]] Result<CallerPtr> admit_owner(const ChannelRequest& request) const {
+    const Value& service = request.params["in"];
+    return node_.peers.rights().admit(
+        request.caller, {.action = Action::own, .object = service.is_string() ? service.as_string() : ""},
+        {request.node});
   }
 
   void open_shell(const ChannelRequest& request, SocketDone done) {

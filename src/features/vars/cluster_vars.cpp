@@ -6,6 +6,7 @@
 #include "model/definition_digest.hpp"
 #include "model/node_row.hpp"
 #include "model/protocol_level.hpp"
+#include "model/rights.hpp"
 #include "model/selection_arguments.hpp"
 #include "model/value_text.hpp"
 #include "model/var_name.hpp"
@@ -13,6 +14,7 @@
 #include "vars/var_commands.hpp"
 #include "vars/var_differences.hpp"
 #include "vars/var_losses.hpp"
+#include "vars/var_owners.hpp"
 
 namespace p2p {
 namespace {
@@ -231,7 +233,8 @@ void ClusterVars::ask(std::vector<std::string> ids, const Value& request, Report
       });
 }
 
-void ClusterVars::list(const std::string& machine, const std::string& service, Listed done) {
+void ClusterVars::list(const CallerPtr& by, const std::string& machine, const std::string& service,
+                       Listed done) {
   if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
   std::vector<RuleMachine> chosen = machines();
   std::erase_if(chosen, [&](const RuleMachine& other) { return !machine.empty() && other.id != machine; });
@@ -240,9 +243,13 @@ void ClusterVars::list(const std::string& machine, const std::string& service, L
   for (const RuleMachine& each : chosen)
     if (!each.is_older) ids.push_back(each.id);
   ask(std::move(ids), Value::object(),
-      [this, chosen, service, explains = !machine.empty(),
+      [this, by, chosen, service, explains = !machine.empty(),
        done = std::move(done)](const VarReports& reports) mutable {
-        done(var_listing(table_.snapshot(), chosen, reports, service, explains));
+        VarListing listing = var_listing(table_.snapshot(), chosen, reports, service, explains);
+        const Rights& rights = node_.peers.rights();
+        const std::vector<RuleMachine> known = machines();
+        if (!rights.may_review(*by)) VarOwner(rights.rules_of(*by), known).narrow(listing);
+        done(listing);
       });
 }
 
@@ -273,10 +280,12 @@ void ClusterVars::change(const VarRequest& request, const CallerPtr& by,
   ask(std::move(ids), Value::object(),
       [this, request, by, differences, done = std::move(done)](VarReports reports) mutable {
         if (node_.peers.revocations().is_revoked(*by)) return done(fail(Errc::unauthenticated, "revoked"));
+        // The entries may have changed while the machines were asked.
+        if (auto admitted = admit(request, by); !admitted) return done(fail(admitted.error()));
         const auto now = std::chrono::floor<std::chrono::milliseconds>(node_.clock.wall()).time_since_epoch();
         start(request,
               {machines(), std::move(reports), now.count(), by->subject,
-               by->credential ? by->credential->to_value() : Value()},
+               by->credential ? by->credential->to_value() : Value(), by->role != Role::admin},
               *differences, std::move(done));
       });
 }
@@ -289,11 +298,15 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
     const VarEntries before(table.entries.begin(), table.entries.end());
     const auto warnings = request.plan(table, cluster);
     if (!warnings) return fail(warnings.error());
+    if (auto fits = cluster.is_by_owner ? check_owners_room(table, cluster.user) : Result<void>(); !fits)
+      return fits;
     *page = {table.changes.back(), *warnings};
+    std::ranges::move(warn_of_owners(page->change.entries), std::back_inserter(*page->warnings));
     page->change.is_only_planned = request.is_dry_run;
     VarTable after = table;
     if (after.running() != nullptr && after.running()->phase == VarChange::Phase::trying) after.decide({});
-    if (const std::string digests = request.digests_in(after); digests != absent_digest)
+    if (const std::string digests = request.digests_in(after);
+        digests != absent_digest && !cluster.is_by_owner)
       page->digest = digests;
     differences = {};
     for (const VarEntry& entry : request.entries) {
@@ -320,12 +333,12 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
   drive();
 }
 
-void ClusterVars::show(const std::string& id, Shown done) {
-  node_.leadership.store().catch_up([this, id, done = std::move(done)](bool is_current) mutable {
+void ClusterVars::show(const std::string& id, const CallerPtr& by, Shown done) {
+  node_.leadership.store().catch_up([this, id, by, done = std::move(done)](bool is_current) mutable {
     if (auto readable = table_.read(); !readable) return done(fail(readable.error()));
     const std::string waits = is_current ? stalled_ : "this node reaches no majority of the coordinators";
     for (const VarChange& change : table_.snapshot().changes)
-      if (std::to_string(change.id) == id)
+      if (std::to_string(change.id) == id && may_see(*by, change))
         return done(
             VarChangePage{.change = change,
                           .stalled = waits,
@@ -334,14 +347,17 @@ void ClusterVars::show(const std::string& id, Shown done) {
   });
 }
 
-void ClusterVars::cancel(const std::string& id, const std::string& user, const Preview& preview, Shown done) {
+void ClusterVars::cancel(const std::string& id, const CallerPtr& by, const Preview& preview, Shown done) {
   const auto edit = [&](VarTable& table) -> Result<void> {
     const VarChange* const change = table.running();
     if (change == nullptr || std::to_string(change->id) != id || change->phase != VarChange::Phase::trying)
       return fail(Errc::conflict,
                   "the change " + id +
                       " is not being tried, so it cannot be cancelled; set the earlier value instead");
-    table.decide("cancelled by " + user);
+    if (!may_see(*by, *change))
+      return fail(Errc::forbidden, "the change " + id + " concerns variables that you do not own",
+                  Value{{"reason", "rule"}});
+    table.decide("cancelled by " + by->subject);
     return {};
   };
   if (preview) {
@@ -356,7 +372,7 @@ void ClusterVars::cancel(const std::string& id, const std::string& user, const P
     return done(VarChangePage{.change = next->changes.back(), .warnings = losses.warnings()});
   }
   const Result<void> saved = table_.commit(edit);
-  saved ? show(id, std::move(done)) : done(fail(saved.error()));
+  saved ? show(id, by, std::move(done)) : done(fail(saved.error()));
 }
 
 }  // namespace p2p

@@ -30,17 +30,22 @@ class ClusterVars final : public Variables {
   // The routes of /vars.
   using Listed = std::move_only_function<void(const Result<VarListing>&)>;
   using Shown = std::move_only_function<void(const Result<VarChangePage>&)>;
-  void list(const std::string& machine, const std::string& service, Listed done);
+  // They admit users with rules themselves.
+  void list(const CallerPtr& by, const std::string& machine, const std::string& service, Listed done);
+  /// The caller of `change`, who names the rules that allow the request.
+  [[nodiscard]] Result<CallerPtr> admit(const VarRequest& request, const CallerPtr& by);
   /// `differences` gets the old and new values, also unless it is a dry run.
   void change(const VarRequest& request, const CallerPtr& by, const std::shared_ptr<Differences>& differences,
               Shown done);
-  void show(const std::string& id, Shown done);
-  void cancel(const std::string& id, const std::string& user, const Preview& preview, Shown done);
+  void show(const std::string& id, const CallerPtr& by, Shown done);
+  void cancel(const std::string& id, const CallerPtr& by, const Preview& preview, Shown done);
 
   [[nodiscard]] Result<ResolvedVar> resolve(const std::string& machine, const std::string& name) override;
   [[nodiscard]] std::size_t count_missing(const std::string& machine,
                                           const std::string& service) const override;
   [[nodiscard]] std::vector<std::string> secrets_of(const RuleMachine& machine) const override;
+  [[nodiscard]] std::vector<SharedSecret> shared_secrets(
+      const std::string& service, const std::vector<std::string>& machines) const override;
   [[nodiscard]] bool has_value(const RuleMachine& machine, const std::string& service,
                                const std::string& name) const override;
   [[nodiscard]] std::vector<std::string> warn_of_labels(
@@ -52,6 +57,8 @@ class ClusterVars final : public Variables {
   using Reported = std::move_only_function<void(VarReports)>;
 
   [[nodiscard]] std::vector<RuleMachine> machines() const;
+  [[nodiscard]] bool may_see(const Caller& user, const VarChange& change) const;
+  [[nodiscard]] std::vector<std::string> warn_of_owners(const VarEntries& changed) const;
   void note_lost(const std::string& machine, const Value& stamps);
   [[nodiscard]] bool is_lost(const std::string& name, const std::string& machine,
                              const VarEntries& own) const;

@@ -1,6 +1,7 @@
 #include "vars/service_vars.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
@@ -8,10 +9,12 @@
 #include "base/secrets/known_secrets.hpp"
 #include "framework/health_checker.hpp"
 #include "framework/program_times.hpp"
+#include "hosting/accounts/owned_service.hpp"
 #include "hosting/service_loader.hpp"
 #include "model/problems/var_advice.hpp"
 #include "model/value_text.hpp"
 #include "vars/var_commands.hpp"
+#include "vars/var_owners.hpp"
 
 namespace p2p {
 namespace {
@@ -41,6 +44,7 @@ ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
     return missing;
   };
   node.fill_for_task = std::bind_front(&ServiceVars::fill_for_task, this);
+  node.check_secrets_for_owner = std::bind_front(&ServiceVars::check_secrets_for_owner, this);
 }
 
 /// Users know a service by its own name and by that of its folder.
@@ -76,6 +80,12 @@ Result<Value> ServiceVars::value_for(const std::string& folder, const ServiceSet
                                      const std::string& key) const {
   const auto entry = entry_for(folder, settings.vars.at(key));
   if (!entry) return fail(entry.error());
+  if (const std::string obstacle = (*entry)->is_by_owner ? obstacle_to_owners_value(folder, settings) : "";
+      !obstacle.empty())
+    return fail(Errc::forbidden,
+                fmt::format("the variable {} was set by an owner, so this version does not get it: {}; or "
+                            "let an administrator set the value",
+                            (*entry)->name, obstacle));
   const VarType type = settings.var_types.contains(key) ? settings.var_types.at(key) : VarType::string;
   if (std::optional<Value> value = typed_var_value(type, (*entry)->value)) return *std::move(value);
   return fail(Errc::invalid_params,
@@ -116,6 +126,25 @@ Result<std::vector<std::string>> ServiceVars::fill_for_task(const std::string& f
       secrets.push_back((*entry)->value);
     }
   return secrets;
+}
+
+Result<void> ServiceVars::check_secrets_for_owner(const std::string& folder, const ServiceSettings& settings,
+                                                  const std::vector<std::string>& owned) const {
+  for (const SharedSecret& secret : secrets_shared_by(entries_, node_.facts.node_id, folder))
+    if (std::ranges::count(settings.vars | std::views::values, secret.name) > 0 &&
+        std::ranges::count(owned, secret.other_service) == 0)
+      return fail(secret.refusal(folder));
+  return {};
+}
+
+std::string ServiceVars::obstacle_to_owners_value(const std::string& folder,
+                                                  const ServiceSettings& settings) const {
+  if (std::string obstacle = obstacle_to_owner(settings); !obstacle.empty()) return obstacle;
+  const ServiceSlot* const slot = node_.services.find_folder(folder);
+  const bool runs_shared = slot != nullptr && slot->running != nullptr &&
+                           !slot->running->instance().confinement().why_shared.empty();
+  if (node_.loader.gives_accounts() && !runs_shared) return {};
+  return "it shares the node's account on this machine; enable the launcher there";
 }
 
 void ServiceVars::hide_secrets(const std::string& folder, const ServiceSettings& settings) const {

@@ -55,6 +55,12 @@ class ServiceVars {
   [[nodiscard]] std::optional<FailureReason> fill(const std::string& folder, ServiceSettings& settings) const;
   [[nodiscard]] Result<std::vector<std::string>> fill_for_task(const std::string& folder,
                                                                ServiceSettings& settings) const;
+  [[nodiscard]] Result<void> check_secrets_for_owner(const std::string& folder,
+                                                     const ServiceSettings& settings,
+                                                     const std::vector<std::string>& owned) const;
+  /// Why a value that an owner has set must not reach this version; empty if it may.
+  [[nodiscard]] std::string obstacle_to_owners_value(const std::string& folder,
+                                                     const ServiceSettings& settings) const;
   void hide_secrets(const std::string& folder, const ServiceSettings& settings) const;
   void note_versions(const std::string& folder, Reader& reader) const;
   void update(const ServiceSlot& slot, Reader& reader);

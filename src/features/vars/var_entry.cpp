@@ -26,6 +26,13 @@ std::optional<std::string> shown_var_value(const VarEntry& entry) {
 }
 
 Error unshared_var_error(const VarEntry& entry, const std::string& service) {
+  if (service.empty())
+    return {
+        Errc::not_found,
+        fmt::format(
+            "the variable {} was set by {}, the owner of a service, so no job gets it; use --in, or set it "
+            "again as an administrator",
+            entry.name, entry.set_by)};
   std::vector<std::string> services = entry.services;
   services.push_back(service);
   return {
@@ -66,7 +73,8 @@ constexpr std::array var_entry_fields{
     computed<&var_set_at>("set_at"),
     field<&VarEntry::stamp>("stamp").required().range(0, latest_var_stamp).only_in_storage(),
     field<&VarEntry::is_withheld>("withheld").required().only_in_storage(),
-    field<&VarEntry::reloads>("reload").omit_empty().only_in_storage()};
+    field<&VarEntry::reloads>("reload").omit_empty().only_in_storage(),
+    field<&VarEntry::is_by_owner>("by_owner", "An owner has set it, so jobs do not get it").omit_empty()};
 
 constexpr std::array var_reader_fields{field<&VarRow::Reader::service>("service"),
                                        field<&VarRow::Reader::applies>("applies"),
@@ -167,7 +175,7 @@ Result<const VarEntry*> choose_var(const VarEntries& entries, const std::string&
                                    const std::string& name, const std::string& service) {
   const VarEntry *best = nullptr, *rival = nullptr;
   for (const VarEntry& entry : vars_named(entries, name)) {
-    if (!entry.is_for(service)) continue;
+    if (!entry.is_for(service) || (service.empty() && entry.is_by_owner)) continue;
     const int lead = best == nullptr ? 1 : entry.rank_on(machine) - best->rank_on(machine);
     if (lead >= 0) rival = lead == 0 ? &entry : nullptr;
     if (lead > 0) best = &entry;

@@ -16,7 +16,7 @@ struct VarEntry {
 
   std::string name{};
   Selection selection{};                ///< sorted
-  std::vector<std::string> services{};  ///< that may read it; jobs may read any entry
+  std::vector<std::string> services{};  ///< that may read it; jobs may read any entry but an owner's
   std::string value{};
   bool is_secret = false;
   /// A removed entry stays in the table without its value, so that machines can tell a removal from an old backup.
@@ -27,6 +27,8 @@ struct VarEntry {
   std::string set_by{};
   bool is_withheld = false;  ///< a machine has it without its value, which no service there reads
   bool reloads = false;      ///< its services take it by a reload, not by config_changed()
+  /// A user has set it by the rule `own:`. It reaches no job, and no service that could act beyond its own account.
+  bool is_by_owner = false;
   UnknownMembers unknown{};
 
   /// Identifies the entry: "DB_HOST --label env=prod".

@@ -84,6 +84,7 @@ Result<void> take_stored_value(VarEntry& entry, const VarEntry* old, bool is_los
     return fail(Errc::not_found, "there is no entry " + entry.key() + " whose value could be kept; set it");
   entry.value = old->value;
   entry.is_secret = old->is_secret;
+  entry.is_by_owner = old->is_by_owner;
   return {};
 }
 
@@ -218,6 +219,7 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
     entry.version = change.id;
     entry.stamp = std::max({stamp, old.stamp + 1, target == nullptr ? 0 : target->stamp + 1});
     entry.set_by = cluster.user;
+    if (cluster.is_by_owner) entry.is_by_owner = true;
     if (source != nullptr) {
       removals.push_back(removal_of_source(*source, entry));
       put_var(after.entries, removals.back());

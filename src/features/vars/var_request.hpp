@@ -52,6 +52,7 @@ struct VarRequest {
     std::int64_t now_ms = 0;
     std::string user{};
     Value credential{};
+    bool is_by_owner = false;
   };
   /// Adds the change to `table`, and returns warnings for the user.
   [[nodiscard]] Result<std::vector<std::string>> plan(VarTable& table, const Cluster& cluster) const;

@@ -7,6 +7,7 @@ namespace p2p {
 namespace {
 
 constexpr RoutePolicy manage_vars{.min_role = Role::admin, .scope = "admin:services"};
+constexpr RoutePolicy own_vars = policies::for_owners(manage_vars);
 
 constexpr std::size_t max_change_id = 32;  // bytes
 
@@ -22,7 +23,7 @@ ClusterVars::Shown var_change_responder(const RouteChange<In, VarChangePage>& ch
 
 void list_vars(ClusterVars& vars, ApiContext& api, const Request& request, HttpExchange& exchange) {
   if (const auto query = parse_query(api, request, exchange))
-    vars.list(std::string(query->get("node")), std::string(query->get("service")),
+    vars.list(request.caller, std::string(query->get("node")), std::string(query->get("service")),
               document_responder<VarListing>(api, request, exchange));
 }
 
@@ -36,11 +37,13 @@ void change_vars(ClusterVars* vars, const RouteChange<VarRequest, VarChangePage>
   const auto differences = std::make_shared<Differences>();
   VarRequest request = change.body();
   request.if_match = change.call().query.get("if_match");
-  vars->change(request, change.call().request.caller, differences,
-               [change, differences](const Result<VarChangePage>& page) {
-                 if (page) differences->record_in(change.call().event.params);
-                 var_change_responder(change, change.call().is_dry_run ? differences : nullptr)(page);
-               });
+  const Result<CallerPtr> by = vars->admit(request, change.call().request.caller);
+  if (!by) return change.done(fail(by.error()));
+  change.call().event.caller = *by;
+  vars->change(request, *by, differences, [change, differences](const Result<VarChangePage>& page) {
+    if (page) differences->record_in(change.call().event.params);
+    var_change_responder(change, change.call().is_dry_run ? differences : nullptr)(page);
+  });
 }
 
 Result<BatchStart> read_var_batch(ClusterVars* vars, BatchParts parts, ChangeCall& call) {
@@ -72,7 +75,7 @@ Result<BatchStart> read_var_batch(ClusterVars* vars, BatchParts parts, ChangeCal
 }
 
 void show_var_change(ClusterVars& vars, ApiContext& api, const Request& request, HttpExchange& exchange) {
-  vars.show(std::string(request.path_params[0].substr(0, max_change_id)),
+  vars.show(std::string(request.path_params[0].substr(0, max_change_id)), request.caller,
             document_responder<VarChangePage>(api, request, exchange));
 }
 
@@ -83,7 +86,7 @@ Result<void> audit_var_version(const NoBody& /*body*/, ChangeCall& call) {
 
 void cancel_var_change(ClusterVars* vars, const RouteChange<NoBody, VarChangePage>& change) {
   const Preview preview = preview_of(change.call());
-  vars->cancel(change.name().substr(0, max_change_id), change.user(), preview,
+  vars->cancel(change.name().substr(0, max_change_id), change.call().request.caller, preview,
                var_change_responder(change, preview));
 }
 
@@ -92,12 +95,12 @@ void cancel_var_change(ClusterVars* vars, const RouteChange<NoBody, VarChangePag
 std::vector<Route> var_routes(ClusterVars& vars) {
   // clang-format off
   return {
-      {.verb = "GET", .pattern = "/vars", .handler = bound(&list_vars, vars), .policy = manage_vars, .query = {"node", "service"},
+      {.verb = "GET", .pattern = "/vars", .handler = bound(&list_vars, vars), .policy = policies::reviewable(own_vars), .query = {"node", "service"},
        .doc = {.id = "listVariables", .tag = "Administration", .summary = "List variables and the versions that services use",
                .parameters = {{"node", "var_node"}, {"service", "var_service"}},
                .response_type = &VarListing::document, .errors = {Errc::node_not_found}}},
       change_route<VarRequest, VarChangePage>(
-        {.verb = "POST", .pattern = "/vars", .policy = manage_vars, .query = {"if_match"}, .needs_writer = true,
+        {.verb = "POST", .pattern = "/vars", .policy = own_vars, .query = {"if_match"}, .needs_writer = true,
          .doc = {.id = "changeVariables", .tag = "Administration", .summary = "Set, move or remove variables",
                  .description = "Services receive them in batches. Read the change until its status is no longer `running`.",
                  .example = R"({"set": [{"name": "DB_HOST", "value": "db-1", "secret": false}], "labels": ["env=prod"], "for": ["shop"]})",
@@ -110,11 +113,11 @@ std::vector<Route> var_routes(ClusterVars& vars) {
                  .example = R"({"parts": [{"path": "/vars", "if_match": "absent", "body": {"set": [{"name": "DB_PORT", "value": "5432", "secret": false}], "labels": ["env=prod"], "for": ["shop"]}}]})",
                  .response_type = &VarChangePage::document, .errors = {Errc::not_found, Errc::conflict, Errc::too_large}}},
         std::bind_front(&read_var_batch, &vars)),
-      {.verb = "GET", .pattern = "/vars/changes/{change_id}", .handler = bound(&show_var_change, vars), .policy = manage_vars,
+      {.verb = "GET", .pattern = "/vars/changes/{change_id}", .handler = bound(&show_var_change, vars), .policy = own_vars,
        .doc = {.id = "getVariableChange", .tag = "Administration", .summary = "Get the progress of a change of variables",
                .response_type = &VarChangePage::document, .errors = {Errc::not_found}}},
       change_route<NoBody, VarChangePage>(
-        {.verb = "DELETE", .pattern = "/vars/changes/{change_id}", .policy = manage_vars, .query = {"dry_run"}, .needs_writer = true,
+        {.verb = "DELETE", .pattern = "/vars/changes/{change_id}", .policy = own_vars, .query = {"dry_run"}, .needs_writer = true,
          .doc = {.id = "cancelVariableChange", .tag = "Administration", .summary = "Undo a change that is still being tried",
                  .errors = {Errc::conflict}}},
         "var.cancel", std::bind_front(&cancel_var_change, &vars), &audit_var_version),

@@ -54,7 +54,10 @@ void ChannelHost::start_service_task(TaskRequest request, SocketDone done) {
     return done(fail(Errc::internal, "this node cannot start a task in a service's environment"));
   if (!request.user.empty())
     return done(fail(Errc::invalid_params, "--in and --as exclude each other; give only one of them"));
-  if (request.is_by_rule) return done(fail(Errc::forbidden, "--in needs the admin role"));
+  if (const auto& owned = request.service->owned_services;
+      owned ? std::ranges::count(*owned, request.service->name) == 0 : request.is_by_rule)
+    return done(
+        fail(Errc::forbidden, "--in: requires the admin role, or a rule for own:" + request.service->name));
   auto ends = socket_pair();
   if (!ends) return done(fail(ends.error()));
   const TaskService service = *request.service;

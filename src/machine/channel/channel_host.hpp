@@ -49,6 +49,9 @@ struct TaskService {
   std::uint32_t number = 0;
   /// Is asked when the slow part of the start is over. If it returns true, the start fails.
   std::function<bool()> is_cancelled{};
+  /// Set for a user who has only a rule for `own:`, to the services that this user owns here. The task then starts only
+  /// under the service's own account, and only if the version could have been deployed by that user.
+  std::optional<std::vector<std::string>> owned_services{};
 };
 
 struct TaskRequest {

@@ -374,6 +374,9 @@ void ServiceHost::on_request(std::int64_t id, std::string_view method, Value par
     return channel_->send_response(id, fail(Errc::overloaded,
                                             "the call was refused: this service has too many unread "
                                             "responses to its earlier calls; read them, then call again"));
+  // The runner makes none. It shares the program's account, so such a request may come from the program.
+  if (launch_.program)
+    return channel_->send_response(id, fail(Errc::forbidden, "a program cannot make calls"));
   if (!hello_response_sent_)
     return channel_->send_response(id, fail(Errc::unavailable,
                                             "the service cannot make calls before it has started; call other "

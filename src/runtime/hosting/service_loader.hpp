@@ -46,6 +46,10 @@ class ServiceLoader {
   /// Whether the registry knows all services that were in the folder at the start.
   [[nodiscard]] virtual bool first_scan_done() const = 0;
 
+  /// As in account_choice.hpp and owned_service.hpp.
+  [[nodiscard]] virtual bool gives_accounts() const = 0;
+  [[nodiscard]] virtual Result<void> require_own_account(const std::string& folder) = 0;
+
   struct DataLook {
     bool has_files = false;
     bool is_costly = false;  ///< the launcher had to be asked

@@ -31,6 +31,7 @@
 
 #include "base/log/log.hpp"
 #include "framework/service_registry.hpp"
+#include "hosting/accounts/owned_service.hpp"
 #include "hosting/compiling/compiler.hpp"
 #include "hosting/compiling/sdk_header_maker.hpp"
 #include "hosting/folder/examination.hpp"
@@ -111,6 +112,10 @@ class ServicesFolder final : public ServiceLoader {
   [[nodiscard]] bool is_busy(std::string_view folder) const override;
   [[nodiscard]] bool has_stopping_unit(const std::string& folder) const override;
   [[nodiscard]] bool first_scan_done() const override { return first_scan_done_; }
+  [[nodiscard]] bool gives_accounts() const override { return p2p::gives_accounts(settings_.accounts); }
+  [[nodiscard]] Result<void> require_own_account(const std::string& folder) override {
+    return p2p::require_own_account(settings_.accounts, folder);
+  }
   void look_for_data(const std::string& folder, DataDone done) override;
 
  private:

@@ -37,6 +37,8 @@ struct RoutePolicy {
   Actions rules = 0;
   /// Also for clients that a hub has passed on without knowing them: what a machine needs to join, or to return.
   bool admits_guests = false;
+
+  [[nodiscard]] constexpr bool is_reviewable() const { return (rules & actions_of(Action::review)) != 0; }
 };
 
 /// The policies that several routes share.
@@ -47,6 +49,16 @@ inline constexpr RoutePolicy credential{
     .access = Access::credential, .min_role = Role::none, .allows_nodes = true};
 [[nodiscard]] constexpr RoutePolicy with_guests(RoutePolicy policy) {
   policy.admits_guests = true;
+  return policy;
+}
+/// Opens a route to the rule `review`. A change_route then admits only dry runs; any other route must only read.
+[[nodiscard]] constexpr RoutePolicy reviewable(RoutePolicy policy) {
+  policy.rules |= actions_of(Action::review);
+  return policy;
+}
+/// Opens a route to the rule `own:`. Its handler must ask Rights about the service and the machines.
+[[nodiscard]] constexpr RoutePolicy for_owners(RoutePolicy policy) {
+  policy.rules |= actions_of(Action::own);
   return policy;
 }
 inline constexpr RoutePolicy read_cluster{
@@ -70,7 +82,7 @@ inline constexpr RoutePolicy open_channels{
     .min_role = Role::admin,
     .scope = "admin:broadcast",
     .runs_commands = true,
-    .rules = actions_of(Action::run, Action::shell, Action::cp, Action::forward)};
+    .rules = actions_of(Action::run, Action::shell, Action::cp, Action::forward, Action::own)};
 
 /// Between nodes only; users have no access, whatever their role.
 inline constexpr RoutePolicy peer{.access = Access::peer, .min_role = Role::node, .allows_nodes = true};

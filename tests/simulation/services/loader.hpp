@@ -31,6 +31,8 @@ class ScriptedLoader final : public ServiceLoader {
   [[nodiscard]] bool is_held(std::string_view /*name*/) const override { return false; }
   [[nodiscard]] bool is_busy(std::string_view name) const override;
   [[nodiscard]] bool has_stopping_unit(const std::string& /*name*/) const override { return false; }
+  [[nodiscard]] bool gives_accounts() const override { return false; }
+  [[nodiscard]] Result<void> require_own_account(const std::string&) override { return {}; }
   [[nodiscard]] bool first_scan_done() const override { return has_scanned_; }
   /// A service has data if SERVICES_DIR.data/NAME exists.
   void look_for_data(const std::string& name, DataDone done) override;

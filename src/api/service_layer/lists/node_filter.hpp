@@ -24,6 +24,8 @@ class NodeFilter {
   NodeFilter& resolve(const NodeView& node);
   /// The same for a caller that has all rows of /cluster/nodes.
   void resolve(const NodeRows& rows) { selector_ = selector_.resolved(rows); }
+  /// Selects exactly these nodes, in place of an empty filter.
+  void narrow_to(std::vector<std::string> ids) { selector_.nodes = std::move(ids); }
   [[nodiscard]] bool matches(const NodeRow& node) const { return selector_.matches(node); }
   [[nodiscard]] const NodeSelector& selector() const noexcept { return selector_; }
 

@@ -77,7 +77,7 @@ std::string without_single_digit_classes(std::string glob) {
 }  // namespace
 
 Result<Rule> checked_rule(Rule rule) {
-  if (rule.kind() == Action::rights && rule.nodes.empty() && rule.labels.empty()) rule.nodes = {"*"};
+  if (rule.is_cluster_wide() && rule.nodes.empty() && rule.labels.empty()) rule.nodes = {"*"};
   if (auto fits = rule.check_size(); !fits) return fail(fits.error());
   const NodeSelector names{.nodes = rule.nodes};
   if (auto valid = names.check(); !valid) return fail(Errc::invalid_params, valid.error().message());

@@ -244,7 +244,7 @@ void add_label_routes(AccessContext& node, InventorySync* inventory) {
   node.add_routes({
       checked_first(writes, change_route<LabelRequest, LabelResponse>(
         {.verb = "POST", .pattern = "/admin/labels",
-         .policy = policies::manage_nodes, .query = {"dry_run", "keep_available", "if_match"}, .needs_writer = true,
+         .policy = policies::reviewable(policies::manage_nodes), .query = {"dry_run", "keep_available", "if_match"}, .needs_writer = true,
          .doc = {.id = "changeLabels", .tag = "Administration", .summary = "Set and remove labels of machines",
                  .description = "The change applies to all machines in `nodes`, or to none if it is refused for one of "
                                 "them. `GET /cluster/nodes` shows the labels.",

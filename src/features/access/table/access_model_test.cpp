@@ -1,5 +1,5 @@
-// A seeded model test of the access table. Random grants, removals, logins with single sign-on, changes of roles and groups,
-// backups, restores, restarts, clock steps and partitions are applied to real stores. The model knows nothing of epochs or
+// A seeded model test of the access table. Random grants, removals, logins with single sign-on, changes of roles, groups and
+// rules, backups, restores, restarts, clock steps and partitions are applied to real stores. The model knows nothing of epochs or
 // merges: it only tracks which removals end which credentials and rights, and which removals each node has been sent.
 #include <algorithm>
 #include <cstdlib>
@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include "access/access_kit_test.hpp"
+#include "access/users/rule_texts.hpp"
 
 namespace p2p {
 namespace {
@@ -39,6 +40,7 @@ class AccessModel {
         &M::remove_user, &M::revoke_subject, &M::revoke_one, &M::revoke_one, &M::remove_device, &M::remove_device,
         &M::log_in_with_sso, &M::log_in_with_sso, &M::log_in_with_sso, &M::add_sso_row, &M::add_sso_row,
         &M::remove_sso_row, &M::set_role, &M::set_role, &M::set_role,
+        &M::add_rule, &M::add_rule, &M::add_rule, &M::remove_rule, &M::remove_rule,
         &M::back_up, &M::back_up, &M::restore, &M::restore, &M::restart, &M::step_clock,
         &M::cut_or_heal, &M::cut_or_heal, &M::gossip, &M::gossip});
     // clang-format on
@@ -392,6 +394,42 @@ class AccessModel {
       EXPECT_EQ(user->own_role(), last.role) << name << '\n' << story_;
     }
   }
+  /// Whether anybody, also a member of a group, is admitted by this rule for `own:shop` or `review`.
+  static bool admits_somebody(const AccessTable& table, const Rule& rule) {
+    const Rights rights(rule_holders(table), std::bind_front(&rule_machines, nullptr));
+    return std::ranges::any_of(table.users, [&](const User& user) {
+      auto caller = std::make_shared<Caller>();
+      caller->subject = user.name;
+      caller->role = Role::viewer;
+      caller->user_id = user.id();
+      const auto admitted = rights.admit(caller, WantedAction::parse(rule.action).value(), {"web2"});
+      return admitted && std::ranges::count((*admitted)->rules, rule.id) > 0;
+    });
+  }
+  void add_rule() {
+    const AccessTablePtr before = coordinator().table();
+    const User* const user = before->find_user(below(2) == 0 ? any_user() : any_sso_row());
+    const Rule rule{.action = below(2) == 0 ? "own:shop" : "review", .nodes = {"*"}};
+    if (user == nullptr || std::ranges::count(user->rules, rule.action, &Rule::action) > 0) return;
+    tell(fmt::format("allow {} {}", user->name, rule.action));
+    EXPECT_TRUE(cluster_.run([&](AccessControl& control, auto done) { control.add_rule(*user, rule, done); }))
+        << story_;
+  }
+  void remove_rule() {
+    const AccessTablePtr before = coordinator().table();
+    std::vector<Rule> in_use;
+    for (const User& user : before->users)
+      std::ranges::copy_if(user.rules, std::back_inserter(in_use),
+                           [&](const Rule& rule) { return admits_somebody(*before, rule); });
+    if (in_use.empty()) return;
+    const Rule rule = in_use[below(in_use.size())];
+    const auto run = [&] {
+      return cluster_.run([&](AccessControl& control, auto done) { control.remove_rule(rule.id, done); });
+    };
+    if (remove("rule " + rule.id, run, [](const Held&) { return false; }))
+      limit("removal of " + rule.action, rule.id,
+            [rule](const AccessTable& table) { return !admits_somebody(table, rule); });
+  }
   void remove_device() {
     const std::optional<std::size_t> at = any_held({below(2) == 0 ? Kind::key : Kind::sso_login});
     if (!at) return;
@@ -478,8 +516,8 @@ TEST(AccessModelTest, no_ended_credential_is_accepted_by_a_node_that_has_seen_it
   EXPECT_GT(merges, 0U);
   for (const char* name : {"SSO login", "promotion", "final role"})
     EXPECT_GE(situations[name], seeds) << name;
-  for (const std::string name :
-       {"demotion", "lost membership", "group removal", "block", "device removal", "SSO device removal"})
+  for (const std::string name : {"demotion", "lost membership", "group removal", "block", "device removal",
+                                 "SSO device removal", "removal of own:shop", "removal of review"})
     EXPECT_GT(situations["restore from before a " + name], 0U) << name;
 }
 

@@ -174,7 +174,8 @@ Result<Role> role_for(const ApiContext& api, const WantedAction& act) {
 }
 
 Result<Rights::Nodes> asked_nodes(const ApiContext& api, Action action, const NodeSelector& select) {
-  if (action == Action::rights && select.empty()) return Rights::Nodes{api.settings.self.node_id};
+  if ((action == Action::rights || action == Action::review) && select.empty())
+    return Rights::Nodes{api.settings.self.node_id};
   BroadcastOptions options;
   options.select = select;
   options.include_left = true;
@@ -218,7 +219,7 @@ std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control
   // clang-format off
   return {
       {.verb = "GET", .pattern = "/admin/rules", .handler = bound(&list_rules, control),
-       .policy = policies::read_rights, .query = {"user", "counts"},
+       .policy = policies::reviewable(policies::read_rights), .query = {"user", "counts"},
        .doc = {.id = "listRules", .tag = "Access", .summary = "List the rules of all users",
                .parameters = {{"user", "user_name"}},
                .response_type = &RuleList::document,
@@ -234,7 +235,7 @@ std::vector<Route> rule_routes(const AccessContext& node, AccessControl* control
       addition_batch_route(node, control),
       checked_first(needs_users(control), change_route<NoBody, RuleChange>(
         {.verb = "DELETE", .pattern = "/admin/rules/{id}",
-         .policy = policies::manage_access, .query = {"dry_run", "if_match"}, .needs_writer = true,
+         .policy = policies::reviewable(policies::manage_access), .query = {"dry_run", "if_match"}, .needs_writer = true,
          .doc = {.id = "removeRule", .tag = "Access", .summary = "Remove a rule and stop the running calls, jobs and sessions that it allowed",
                  .parameters = {{"id", "rule_id"}},
                  .errors = {Errc::not_found, Errc::unavailable}}},

@@ -9,6 +9,7 @@
 
 #include "access/access_context.hpp"
 #include "auth/unreadable_rows.hpp"
+#include "feature/variables.hpp"
 #include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
@@ -20,8 +21,17 @@ RuleMachine rule_machine_of(const ClusterMember& member) {
   int level = 1;
   std::from_chars(tag.data(), tag.data() + tag.size(), level);
   const bool is_known = !member.is_self && member.is_living();
-  return {member.id, member.labels, is_known && level < rules_level, is_known && level < runbook_rules_level,
-          is_known && level < teams_level};
+  return {member.id,
+          member.labels,
+          is_known && level < rules_level,
+          is_known && level < runbook_rules_level,
+          is_known && level < teams_level,
+          !member.is_self && !tag.empty() && level < owners_level};
+}
+
+bool is_unknown_to_writer(const Rule& rule, const RuleMachine& coordinator) {
+  if (rule.kind() == Action::mute) return coordinator.lacks_teams;
+  return coordinator.lacks_owners && (rule.kind() == Action::own || rule.kind() == Action::review);
 }
 
 }  // namespace
@@ -70,12 +80,13 @@ RuleRow RuleDescriber::row(const User& user, const Rule& rule, bool only_counts)
     const RuleMachine& machine = machines_[i];
     ++count;
     if (!only_counts) selected.emplace_back(machine.id);
-    if (machine.lacks_teams && !rule.has_effect_on(machine)) older.push_back(machine.id);
+    if ((machine.lacks_teams || machine.lacks_owners) && !rule.has_effect_on(machine))
+      older.push_back(machine.id);
     if (is_root && view_.members()[i].role() == "coordinator")
       warnings.push_back("it includes the coordinator " + machine.id + ", which controls the whole cluster");
   }
-  for (std::size_t i = 0; rule.kind() == Action::mute && i < machines_.size(); ++i)
-    if (machines_[i].lacks_teams && view_.members()[i].role() == "coordinator")
+  for (std::size_t i = 0; i < machines_.size(); ++i)
+    if (is_unknown_to_writer(rule, machines_[i]) && view_.members()[i].role() == "coordinator")
       warnings.push_back("this rule has no effect while " + machines_[i].id +
                          " is the writer; upgrade p2p_admin there");
   if (count == 0)
@@ -100,6 +111,13 @@ std::vector<std::string> secrets_on(const AccessContext& node, const Rights::Nod
 
 void add_secret_warning(const AccessContext& node, RuleRow& row) {
   const Rule& rule = row.rule;
+  if (const std::string service = rule.owned_service(); !service.empty())
+    for (const SharedSecret& secret : node.vars->shared_secrets(service, row.machines))
+      row.warnings.push_back(
+          fmt::format("the secret {} is shared with {}, so whoever owns only {} can neither deploy a version "
+                      "that reads it, nor use "
+                      "--in; give {} a secret of its own",
+                      secret.name, secret.other_service, service, service));
   if (!rule.amounts_to_root() && rule.account.empty()) return;
   const std::vector<std::string> secrets = secrets_on(node, row.machines);
   if (secrets.empty()) return;

@@ -135,7 +135,7 @@ std::vector<Route> user_routes(const AccessContext& node, const AccessFeature& a
                             Errc::unavailable}}},
         "user.login", std::bind_front(&claim, control)))),
       {.verb = "GET", .pattern = "/admin/users", .handler = bound(&list_users, control),
-       .policy = policies::read_rights,
+       .policy = policies::reviewable(policies::read_rights),
        .doc = {.id = "listUsers", .tag = "Access", .summary = "Users and groups",
                .response_type = &UserList::document,
                .errors = {Errc::unavailable}}},
@@ -150,7 +150,7 @@ std::vector<Route> user_routes(const AccessContext& node, const AccessFeature& a
         "user.add", std::bind_front(&add_user, std::cref(access), control))),
       checked_first(needs_users(control), change_route<UserUpdate, AccessChange>(
         {.verb = "POST", .pattern = "/admin/users/{name}",
-         .policy = policies::manage_access, .query = {"dry_run", "if_match"}, .needs_writer = true, .accepts_idempotency_key = true,
+         .policy = policies::reviewable(policies::manage_access), .query = {"dry_run", "if_match"}, .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "updateUser", .tag = "Access", .summary = "Change the role or claim value of a user or group",
                  .description = "Logins, API keys and rules remain. Whoever gets a lower role loses their tokens and running work.",
                  .parameters = {{"name", "user_name"}}, .example = R"({"role": "operator"})",
@@ -159,7 +159,7 @@ std::vector<Route> user_routes(const AccessContext& node, const AccessFeature& a
         [](UserUpdate&, ChangeCall& call) { return prepare_named_change(call); })),
       checked_first(needs_users(control), change_route<NoBody, AccessChange>(
         {.verb = "DELETE", .pattern = "/admin/users/{name}",
-         .policy = policies::manage_access, .query = {"dry_run", "if_match"}, .needs_writer = true,
+         .policy = policies::reviewable(policies::manage_access), .query = {"dry_run", "if_match"}, .needs_writer = true,
          .doc = {.id = "deleteUser", .tag = "Access",
                  .summary = "Remove a user and revoke their tokens on all nodes",
                  .parameters = {{"name", "user_name"}},

@@ -116,7 +116,14 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
                                        found ? found->variables : variables_of(request.service_toml),
                                        std::move(respond));
           auto warnings = found ? found->warnings : untyped_var_warnings_of(request.service_toml);
-          plan_and_start(request, if_match, by, with_more_warnings(std::move(warnings), std::move(respond)));
+          OfferedVersion version{request.package, "its settings cannot be read yet; upload it first"};
+          if (found)
+            version = {request.package, found->owner_obstacle, found->variables};
+          else if (request.is_dry_run)
+            version = {request.package, obstacle_to_owner_in(request.service_toml),
+                       variables_of(request.service_toml)};
+          plan_and_start(request, version, if_match, by,
+                         with_more_warnings(std::move(warnings), std::move(respond)));
         });
   };
   if (wanted.is_dry_run) return start({});
@@ -125,10 +132,10 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
   replicas_.secure(wanted.package, std::move(start));
 }
 
-void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const std::string& if_match,
-                                       const Caller& by, Done done) {
+void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const OfferedVersion& version,
+                                       const std::string& if_match, const Caller& by, Done done) {
   const auto respond = std::make_shared<Done>(std::move(done));
-  auto begin = [this, request, if_match, by, respond](const ServiceReport& own) {
+  auto begin = [this, request, version, if_match, by, respond](const ServiceReport& own) {
     if (auto readable = table_.snapshot().check_readable(request.service); !readable)
       return (*respond)(fail(readable.error()));
     const FleetNodes nodes = fleet_.nodes(&own);
@@ -146,7 +153,7 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const s
           if (next) added = widening(current, request, *next, nodes);
           return next;
         },
-        request);
+        version, request);
     if (page) page->widens_to = std::move(added);
     (*respond)(std::move(page));
   };
@@ -167,19 +174,38 @@ void DeploymentChanges::roll_back(const std::string& service, const DeploymentRo
       [this, service, request, by, done = std::move(done)]() mutable {
         if (auto readable = table_.snapshot().check_readable(service); !readable)
           return done(fail(readable.error()));
-        const FleetNodes nodes = fleet_.nodes();
-        done(change(service, nodes, request.is_dry_run, by,
-                    [&](const Deployment* current) -> Result<Deployment> {
-                      if (current == nullptr) return fail(no_deployment(service));
-                      Result<Deployment> next =
-                          plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())}, request);
-                      if (next && by.role != Role::admin &&
-                          selector_value(next->select) != selector_value(current->select))
-                        pin_to_selected_nodes(*next, nodes);
-                      return next;
-                    }));
+        const Plan plan = [this, service, request, by](const Deployment* current) -> Result<Deployment> {
+          if (current == nullptr) return fail(no_deployment(service));
+          const FleetNodes nodes = fleet_.nodes();
+          Result<Deployment> next =
+              plan_rollback(*current, nodes, {by.subject, rfc3339(node_.clock.wall())}, request);
+          if (next && by.role != Role::admin &&
+              selector_value(next->select) != selector_value(current->select))
+            pin_to_selected_nodes(*next, nodes);
+          return next;
+        };
+        read_offered(service, by, plan,
+                     [this, service, request, by, plan,
+                      done = std::move(done)](const OfferedVersion& version) mutable {
+                       done(change(service, fleet_.nodes(), request.is_dry_run, by, plan, version));
+                     });
       },
       service);
+}
+
+void DeploymentChanges::read_offered(const std::string& service, const Caller& by, const Plan& plan,
+                                     std::move_only_function<void(const OfferedVersion&)> done) {
+  if (by.role == Role::admin) return done({});
+  const Deployment* const current = table_.snapshot().find(service);
+  const Result<Deployment> next = plan(current);
+  const std::string package = next ? package_offered_by(current, *next) : "";
+  if (package.empty()) return done({});
+  replicas_.read_settings(
+      package, true,
+      [package, done = std::move(done)](const Result<PackageReplicas::Settings>& found) mutable {
+        if (!found) return done({package, "its settings cannot be read (" + found.error().message() + ')'});
+        done({package, found->owner_obstacle, found->variables});
+      });
 }
 
 void DeploymentChanges::remove(const std::string& service, bool is_dry_run, const std::string& if_match,
@@ -229,6 +255,7 @@ DeploymentChanges::Done DeploymentChanges::checking_variables(Done done) {
 
 Result<DeploymentPage> DeploymentChanges::change(const std::string& service, const FleetNodes& nodes,
                                                  bool is_dry_run, const Caller& by, const Plan& plan,
+                                                 const OfferedVersion& version,
                                                  const DeploymentRequest& request) {
   if (node_.peers.revocations().is_revoked(by)) return fail(Errc::unauthenticated, "revoked");
   const Result<Deployment> planned = plan(table_.snapshot().find(service));
@@ -237,6 +264,15 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
       std::make_shared<const Caller>(by), {.action = Action::deploy, .object = service},
       affected_nodes(table_.snapshot().find(service), *planned, nodes));
   if (!admitted) return fail(admitted.error());
+  const std::string of_owner = node_.peers.rights().is_admitted_as_owner(**admitted)
+                                   ? package_offered_by(table_.snapshot().find(service), *planned)
+                                   : "";
+  if (!of_owner.empty()) {
+    if (of_owner != version.package)
+      return fail(Errc::conflict, "deployment " + service + ": has changed meanwhile; repeat the command");
+    if (auto allowed = check_owners_version(node_, by, *planned, version, nodes); !allowed)
+      return fail(allowed.error());
+  }
   const Result<std::vector<std::string>> warnings = review(*planned, nodes, is_dry_run);
   if (!warnings) return fail(warnings.error());
   const auto page_of = [&](const Deployment& deployment) {
@@ -267,6 +303,7 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
     if (!next) return fail(next.error());
     if (auto checked = check_relay_is_free(*next, table); !checked) return checked;
     next->credential = (*admitted)->credential;
+    note_owners_package(current, of_owner, *next);
     if (next->copies && !next->rollout.is_canary && !next->rollout.is_rolling_back)
       next->copies->credential =
           by.role == Role::admin ? std::nullopt : std::optional(next->credential.value_or(TokenOrigin()));

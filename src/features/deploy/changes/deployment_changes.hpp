@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "deploy/changes/owner_checks.hpp"
 #include "deploy/maintenance/reservations.hpp"
 #include "deploy/packages/package_replicas.hpp"
 #include "deploy/reports/fleet_view.hpp"
@@ -41,8 +42,8 @@ class DeploymentChanges {
   /// The service's next entry in the table; `current` is null when it has none.
   using Plan = std::function<Result<Deployment>(const Deployment* current)>;
 
-  void plan_and_start(const DeploymentRequest& request, const std::string& if_match, const Caller& by,
-                      Done done);
+  void plan_and_start(const DeploymentRequest& request, const OfferedVersion& version,
+                      const std::string& if_match, const Caller& by, Done done);
   /// Wraps `done`, so that its page names the machines on which the package lacks one of these variables.
   [[nodiscard]] Done checking_variables(std::string package, std::vector<std::string> names, Done done);
   /// The same for the page's own package, whose settings it reads first.
@@ -50,7 +51,11 @@ class DeploymentChanges {
   /// Stores what `plan` makes, unless it is a dry run, and returns its page. `request` has the folder's commit.
   [[nodiscard]] Result<DeploymentPage> change(const std::string& service, const FleetNodes& nodes,
                                               bool is_dry_run, const Caller& by, const Plan& plan,
+                                              const OfferedVersion& version = {},
                                               const DeploymentRequest& request = {});
+  /// Reads the version that `plan` brings, if the user may need that to be admitted as an owner.
+  void read_offered(const std::string& service, const Caller& by, const Plan& plan,
+                    std::move_only_function<void(const OfferedVersion&)> done);
   /// Checks that the cluster can run the deployment, and returns the warnings for the user.
   [[nodiscard]] Result<std::vector<std::string>> review(const Deployment& planned, const FleetNodes& nodes,
                                                         bool is_dry_run);

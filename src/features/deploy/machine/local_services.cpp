@@ -1,5 +1,6 @@
 #include "deploy/machine/local_services.hpp"
 
+#include "deploy/changes/owner_checks.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_loader.hpp"
 
@@ -26,7 +27,7 @@ void LocalServices::keep() {
   std::vector<ServiceKeeper::Order> orders;
   for (const Deployment& deployment : table_.snapshot().deployments)
     orders.push_back({.service = deployment.service,
-                      .wanted = wanted_on(deployment, row, neighbours),
+                      .wanted = confined(deployment, wanted_on(deployment, row, neighbours)),
                       .may_replace = deployment.may_replace(node_.facts.node_id),
                       .is_watched = deployment.is_rolling() || deployment.rollout.is_on_trial,
                       .is_deploying = deployment.rollout.is_on_trial ||
@@ -48,6 +49,16 @@ void LocalServices::keep() {
       end_disabling(*deployment, order.wanted);
       stop_if_replaced(*deployment, order.wanted);
     }
+}
+
+Wanted LocalServices::confined(const Deployment& deployment, Wanted wanted) {
+  const Result<void> done = confine_owners_version(node_, deployment, wanted.package);
+  if (done) {
+    unconfined_.erase(deployment.service);
+    return wanted;
+  }
+  unconfined_[deployment.service] = done.error().message();
+  return {Wanted::Kind::as_it_is};
 }
 
 /// `service disable` does not outlast a stateful copy:
@@ -104,7 +115,9 @@ void LocalServices::add_problems(std::vector<FeatureProblem>& all) const {
                                  {deployment.service, node_.facts.node_id, report.unready_reason()}));
     if (!report.edits.empty())
       all.push_back(make_problem(ProblemCode::deployed_files_edited, {deployment.service, report.edits}));
-    if (lacks_deployed_version(deployment, report))
+    if (const auto error = unconfined_.find(deployment.service); error != unconfined_.end())
+      all.push_back(make_problem(ProblemCode::deployed_version_missing, {deployment.service, error->second}));
+    else if (lacks_deployed_version(deployment, report))
       all.push_back(make_problem(ProblemCode::deployed_version_missing, {deployment.service, report.error}));
   }
 }

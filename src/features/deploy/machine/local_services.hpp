@@ -5,6 +5,7 @@
 // Lifetime: the constructor's arguments outlive it.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,6 +26,8 @@ class LocalServices {
   void add_problems(std::vector<FeatureProblem>& all) const;
 
  private:
+  /// An owner's version is not installed until it is certain to get its own account.
+  [[nodiscard]] Wanted confined(const Deployment& deployment, Wanted wanted);
   void end_disabling(const Deployment& deployment, const Wanted& wanted);
   void stop_if_replaced(const Deployment& deployment, const Wanted& wanted);
 
@@ -34,6 +37,7 @@ class LocalServices {
   ServiceKeeper& keeper_;
   std::set<std::string> stopped_;        // the services that `stop_if_replaced` has stopped
   std::set<std::string> left_disabled_;  // stateful copies that are no longer placed here, and still disabled
+  std::map<std::string, std::string> unconfined_;  // why `confined` has failed, by service
 };
 
 }  // namespace p2p

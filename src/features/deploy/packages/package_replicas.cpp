@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/threads/pool_job.hpp"
+#include "deploy/changes/owner_checks.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/table/table_queries.hpp"
 
@@ -122,7 +123,8 @@ void PackageReplicas::read_settings(const std::string& hash, bool may_fetch,
       const Result<ArchiveFile> archive = store.load(hash);
       if (!archive) return fail(archive.error());
       return Settings{new_settings_in(*archive), program_facts_in(*archive), settings_warnings_in(*archive),
-                      variables_of(packaged_service_toml(*archive))};
+                      variables_of(packaged_service_toml(*archive)),
+                      obstacle_to_owner_in(packaged_service_toml(*archive))};
     };
     run_on_pool(node_.loop, alive_, work, std::move(done));
   };

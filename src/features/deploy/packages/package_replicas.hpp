@@ -26,6 +26,7 @@ class PackageReplicas {
     std::optional<ProgramFacts> program;
     std::vector<std::string> warnings;
     std::vector<std::string> variables;
+    std::string owner_obstacle;  ///< see obstacle_to_owner_in
   };
 
   /// Registers its route.

@@ -125,7 +125,7 @@ void add_package_routes(ClusterContext& node, PackageAccess& packages) {
   // clang-format off
   node.add_routes({
       {.verb = "GET", .pattern = "/packages/{hash}", .handler = bound(&describe_package, packages),
-       .policy = {.min_role = Role::operator_, .scope = "admin:services", .rules = actions_of(Action::deploy)},
+       .policy = {.min_role = Role::operator_, .scope = "admin:services", .rules = actions_of(Action::deploy, Action::review)},
        .doc = {.id = "getPackage", .tag = "Administration",
                .summary = "Check how much of a service's package this node has received",
                .response = "Package",

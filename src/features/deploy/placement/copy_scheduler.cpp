@@ -32,6 +32,7 @@ void CopyScheduler::tick() {
 }
 
 bool CopyScheduler::may_place(const Deployment& deployment, const std::string& node) const {
+  if (deployment.is_from_owner(deployment.package) && fleet_.lacks_accounts(node)) return false;
   const std::optional<TokenOrigin>& user = deployment.copies->credential;
   return !user ||
          node_.peers.rights().confirms(*user, {.action = Action::deploy, .object = deployment.service}, node);

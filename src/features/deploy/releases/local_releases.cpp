@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/threads/pool_job.hpp"
+#include "deploy/changes/owner_checks.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/releases/release_watch.hpp"
 #include "hosting/service_loader.hpp"
@@ -103,6 +104,9 @@ void LocalReleases::begin(const std::string& service, const ReleaseRun& assigned
   }
   if (assigned.status == ReleaseRun::Status::running)
     return end(run, ReleaseRun::Status::unknown, no_trace_of_release);
+  if (auto confined = confine_owners_version(node_, *table_.snapshot().find(service), assigned.package);
+      !confined)
+    return end_unstarted(run, confined.error().message());
   fetches_.get(assigned.package, [this, &run, alive = std::weak_ptr(alive_)](const Result<void>& fetched) {
     if (alive.expired()) return;
     if (!fetched) return end_unstarted(run, fetched.error().message());

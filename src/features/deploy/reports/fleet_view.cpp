@@ -7,6 +7,7 @@
 #include "fleet/broadcast.hpp"
 #include "fleet/fan_out.hpp"
 #include "framework/service_registry.hpp"
+#include "hosting/service_loader.hpp"
 
 namespace p2p {
 namespace {
@@ -76,6 +77,7 @@ FleetNodes FleetView::nodes(const ServiceReport* own) const {
     }
     for (const Deployment& deployment : table_.snapshot().deployments)
       node.copies += deployment.epochs.count(node.id);
+    node.lacks_accounts = lacks_accounts(node.id);
     node.is_silent = reports_.is_silent(node.id);
     node.count_missing_vars = std::bind_front(&Variables::count_missing, &*node_.vars, node.id);
     fleet.push_back(std::move(node));
@@ -83,6 +85,12 @@ FleetNodes FleetView::nodes(const ServiceReport* own) const {
   std::ranges::sort(fleet, {}, &FleetNode::id);
   find_neighbours(fleet);
   return fleet;
+}
+
+bool FleetView::lacks_accounts(const std::string& id) const {
+  if (id == node_.facts.node_id) return !node_.loader.gives_accounts();
+  const NodeReports::Report* const known = reports_.find(id);
+  return known != nullptr && known->lacks_accounts;
 }
 
 NodeRows FleetView::neighbours_of(const ClusterMember& member) const {

@@ -53,6 +53,8 @@ class FleetView {
   void ask_all(const std::string& also, Job done, const std::string& data = {});
   /// Asks each of `ids` for a report, unless an earlier poll of that node is still in flight.
   void poll(const std::set<std::string>& ids, Job done);
+  /// Whether the node is known to have no launcher.
+  [[nodiscard]] bool lacks_accounts(const std::string& id) const;
 
  private:
   DeployContext& node_;

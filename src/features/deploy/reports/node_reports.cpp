@@ -112,6 +112,7 @@ void NodeReports::take(const std::string& node, const Result<Value>& document) {
                 .services = {}};
   if (const Value& problem = (*document)["problem"]; problem.is_string())
     report.problem = problem.as_string().substr(0, 500);
+  report.lacks_accounts = (*document)["accounts"] != Value(true);
   if (const Value& drain = (*document)["drain"]; drain.is_string())
     report.drain = drain == Value("idle") ? DrainStage::idle : DrainStage::leaving;
   if (const Value& stale = (*document)["stale_proxies"]; stale.is_object())

@@ -34,6 +34,7 @@ class NodeReports {
     std::string problem{};       ///< why it cannot store the table of this node
     DrainStage drain = DrainStage::none;
     std::map<std::string, std::string> stale_proxies{};  ///< as in ProgramListings
+    bool lacks_accounts = false;  ///< it has no launcher, so its services share the node's account
   };
 
   NodeReports(Peers& peers, const Leadership& leadership);

@@ -7,6 +7,7 @@
 #include "base/threads/pool_job.hpp"
 #include "deploy/reports/node_reports.hpp"
 #include "framework/service_registry.hpp"
+#include "hosting/service_loader.hpp"
 
 namespace p2p {
 namespace {
@@ -56,6 +57,7 @@ void OwnReports::report(const std::string& from, std::uint64_t version, const st
     services.push_back(own.to_value());
   }
   Value page{{"version", table_.snapshot().version}, {"folder", table_.folder()}};
+  if (node_.loader.gives_accounts()) page.set("accounts", true);
   if (const DrainStage stage = drainer_.stage(); stage != DrainStage::none)
     page.set("drain", stage == DrainStage::idle ? "idle" : "leaving");
   // A failure with an earlier table says nothing about this one: the disk may have room again.

@@ -11,13 +11,15 @@
 namespace p2p {
 namespace {
 
-constexpr RoutePolicy read_deployments{
-    .min_role = Role::operator_, .scope = "read:cluster", .rules = actions_of(Action::deploy)};
+constexpr RoutePolicy read_deployments{.min_role = Role::operator_,
+                                       .scope = "read:cluster",
+                                       .rules = actions_of(Action::deploy, Action::review)};
 
 /// Whether the caller has the role, or a rule for the service on some machine. A change checks its machines itself.
 Result<void> check_deploys(const ApiContext& api, const CallerPtr& caller, Role role,
                            const std::string& service) {
   if (covers(caller->role, role)) return {};
+  if (role == read_deployments.min_role && api.runner.rights().may_review(*caller)) return {};
   const auto admitted = api.runner.rights().admit(caller, {.action = Action::deploy, .object = service}, {});
   return admitted ? Result<void>() : fail(admitted.error());
 }
@@ -90,9 +92,18 @@ void show_deployment(DeploymentReader& reader, ApiContext& api, const Request& r
   });
 }
 
+/// The dry run of a reviewer who may also deploy this service must show what would happen to that user. Only `apply` sends whole
+/// definitions, and an administrator applies those.
+const Caller& deploying_user(const RouteChange<DeploymentRequest, DeploymentPage>& change) {
+  const ChangeCall& call = change.call();
+  const bool is_own_attempt = call.reviewer != nullptr && !change.body().is_whole &&
+                              check_deploys(call.api, call.reviewer, Role::admin, change.body().service);
+  return is_own_attempt ? *call.reviewer : *call.request.caller;
+}
+
 void deploy(DeploymentChanges& changes, const RouteChange<DeploymentRequest, DeploymentPage>& change) {
-  changes.deploy(change.body(), std::string(change.call().query.get("if_match")),
-                 *change.call().request.caller, record_as_started(change));
+  changes.deploy(change.body(), std::string(change.call().query.get("if_match")), deploying_user(change),
+                 record_as_started(change));
 }
 
 void roll_back_deployment(DeploymentChanges& changes,
@@ -138,7 +149,7 @@ void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, Deplo
                .summary = "List deployments with their desired and running versions",
                .response_type = &DeploymentList::document}},
       selecting_by_facts(change_route<DeploymentRequest, DeploymentPage>(
-          {.verb = "POST", .pattern = "/deployments", .policy = policies::deploy, .query = {"if_match"}, .needs_writer = true,
+          {.verb = "POST", .pattern = "/deployments", .policy = policies::reviewable(policies::deploy), .query = {"if_match"}, .needs_writer = true,
            .doc = {.id = "deployService", .tag = "Administration",
                    .summary = "Deploy a service to many nodes in batches",
                    .description = "First upload the service's package (a tar archive of its folder) "
@@ -168,7 +179,7 @@ void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, Deplo
                    .errors = {Errc::not_found, Errc::conflict}}},
           "deploy.rollback", std::bind_front(&roll_back_deployment, std::ref(changes)), &admit_service_in_path<DeploymentRollback>),
       change_route<NoBody, DeploymentPage>(
-          {.verb = "DELETE", .pattern = "/deployments/{service}", .policy = policies::deploy, .query = {"dry_run", "if_match"}, .needs_writer = true,
+          {.verb = "DELETE", .pattern = "/deployments/{service}", .policy = policies::reviewable(policies::deploy), .query = {"dry_run", "if_match"}, .needs_writer = true,
            .doc = {.id = "removeDeployment", .tag = "Administration",
                    .summary = "Remove a service from all nodes", .parameters = {{"service", "deployed_service"}}, .errors = {Errc::not_found}}},
           "deploy.remove", std::bind_front(&remove_deployment, std::ref(changes)), &admit_service_in_path<NoBody>),

@@ -161,6 +161,10 @@ bool Deployment::is_stateful() const {
   return std::ranges::find_first_of(live, stateful_packages) != live.end();
 }
 
+bool Deployment::is_from_owner(std::string_view version) const {
+  return std::ranges::count(owner_packages, version) > 0;
+}
+
 bool Deployment::had_data_on(std::string_view node) const { return std::ranges::count(data_nodes, node) > 0; }
 
 bool Deployment::was_moved_from(std::string_view node) const {

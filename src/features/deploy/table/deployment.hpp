@@ -167,6 +167,8 @@ struct Deployment {
   std::optional<ReleaseRun> release{};  ///< of this rollout, or of an earlier one if it may still be running
   std::vector<std::string> stop_first_packages{};  ///< those with reload = "stop-first"
   std::vector<std::string> stateful_packages{};    ///< those with stateful = true
+  /// Those that a user has deployed by the rule `own:`. They never run under a node's account; see owner_checks.hpp.
+  std::vector<std::string> owner_packages{};
   /// Sorted ids of the nodes on which it has or had data, also those that are off or hold no copy. See data_record.hpp.
   std::vector<std::string> data_nodes{};
   std::vector<std::string>
@@ -223,6 +225,7 @@ struct Deployment {
   [[nodiscard]] bool stops_first() const;
   /// Whether one of `live_packages` has stateful = true.
   [[nodiscard]] bool is_stateful() const;
+  [[nodiscard]] bool is_from_owner(std::string_view version) const;
   [[nodiscard]] bool had_data_on(std::string_view node) const;
   [[nodiscard]] bool was_moved_from(std::string_view node) const;
   /// What a version on trial is rolled back to; none if it is the first one.

@@ -36,7 +36,8 @@ struct FleetNode {
   Instant heard_at{};                                           ///< when it sent them
   bool is_silent = false;                                       ///< see NodeReports::is_silent
   DrainStage drain = DrainStage::none;
-  std::size_t copies = 0;  ///< that it holds, of services with a number of them
+  bool lacks_accounts = false;  ///< as in NodeReports::Report
+  std::size_t copies = 0;       ///< that it holds, of services with a number of them
   Claim claim = Claim::none;
   std::function<std::size_t(const std::string& service)> count_missing_vars{};
   std::map<std::string, std::string> stale_proxies{};  ///< as in ProgramListings

@@ -22,7 +22,10 @@ class CommandKind final : public JobKind {
     const CommandJob& command = of(spec);
     const bool is_outside = command.account || command.service;
     const int level = command.service ? in_service_level : command.vars.empty() ? 1 : vars_level;
-    return {.right = {.action = Action::run, .account = command.account.value_or("")},
+    const WantedAction right =
+        command.service ? WantedAction{.action = Action::own, .object = *command.service}
+                        : WantedAction{.action = Action::run, .account = command.account.value_or("")};
+    return {.right = right,
             .account = command.account.value_or(""),
             .service = command.service.value_or(""),
             .has_input = command.has_input,
@@ -110,10 +113,6 @@ class CommandKind final : public JobKind {
 
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,
                                         const Rights::Nodes& nodes) const override {
-    if (of(spec).service && spec.runbook.name.empty() && by->role != Role::admin)
-      return fail(
-          Errc::forbidden, "in (--in): requires the admin role",
-          Value{{"reason", "role"}, {"hint", "ask an administrator to save the command as a runbook"}});
     if (auto allowed = admit_job_vars(of(spec), *by); !allowed && spec.runbook.name.empty())
       return fail(allowed.error());
     return JobKind::admit(spec, rights, by, nodes);

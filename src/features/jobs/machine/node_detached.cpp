@@ -152,12 +152,13 @@ bool NodeDetached::knows(const std::string& job) const { return reboot_.knows(jo
 void NodeDetached::start(system_service::DetachedOrder order, Reply done) {
   if (!order.patch.is_null() && order.is_by_rule)
     return done(fail(Errc::forbidden, "patch: requires the admin role"));
-  if (!order.service.empty() && order.is_by_rule)
-    return done(fail(Errc::forbidden, "in (--in): requires the admin role"));
   if (std::as_const(order.patch)["preview"] == Value(true)) order = patch_command(order, order.job);
   if (order.reboot.is_null() && order.patch.is_null()) {
     owners_.add(order.job, order.credential);
-    return tasks_.start(order, std::move(done));
+    TaskService service;
+    if (!order.service.empty() && order.is_by_rule)
+      service.owned_services = node_.peers.rights().owned_services(order.by, node_.peers.self());
+    return tasks_.start(order, std::move(done), std::move(service));
   }
   const Result<void> started = reboot_.start(order);
   done(started ? Result<Value>() : fail(started.error()));

@@ -321,7 +321,13 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
 
   [[nodiscard]] Result<std::vector<std::string>> choose_one(const std::vector<std::string>& selected,
                                                             const NodeRows& rows) {
-    Result<std::vector<std::string>> one = one_service_node(spec_, selected, rows, *copies_);
+    std::vector<std::string> allowed = selected;
+    std::erase_if(allowed, [this](const std::string& id) {
+      return !kind_of(spec_).admit(spec_, parts_.peers.rights(), origin_.by, {id});
+    });
+    // If the user may use none, the choice among all gives the refusal a machine to name.
+    Result<std::vector<std::string>> one =
+        one_service_node(spec_, allowed.empty() ? selected : allowed, rows, *copies_);
     if (one && selected.size() > 1 && !read_selector(spec_.select).value_or(NodeSelector()).empty())
       warn_once("runbook " + spec_.runbook.name + ": it runs on one machine that has " +
                 traits_of(spec_).service + ", so only " + one->front() + " of the selected ones was chosen");

@@ -54,7 +54,7 @@ class ReadRecord {
 constexpr RoutePolicy job_policy{
     .min_role = Role::admin,
     .scope = policies::run_jobs.scope,
-    .rules = actions_of(Action::run, Action::reboot, Action::unit, Action::runbook)};
+    .rules = actions_of(Action::run, Action::reboot, Action::unit, Action::runbook, Action::own)};
 
 struct ClientWatch final : HttpExchangeListener {
   void on_client_disconnected() override { is_gone = true; }

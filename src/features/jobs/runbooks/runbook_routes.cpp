@@ -98,14 +98,15 @@ Result<Value> runbook_row(Runbooks& runbooks, const ApiContext& api, const Calle
 }
 
 Result<Value> runbook_list(Runbooks& runbooks, const ApiContext& api, const CallerPtr& by, bool is_export) {
-  if (auto allowed = check_access(runbook_policy(0), *by); is_export && !allowed)
+  const bool may_review = api.runner.rights().may_review(*by);
+  if (auto allowed = check_access(runbook_policy(0), *by); is_export && !may_review && !allowed)
     return fail(allowed.error());
   const Result<const RunbookTable*> table = runbooks.table();
   if (!table) return fail(table.error());
   if (is_export) return to_response((*table)->exported());
   RunbookList list;
   for (const StoredRunbook* row : (*table)->all())
-    if (api.runner.rights().admit(by, {.action = Action::runbook, .object = row->name()}, {}))
+    if (may_review || api.runner.rights().admit(by, {.action = Action::runbook, .object = row->name()}, {}))
       list.runbooks.push_back(describe_runbook(runbooks, *row, *by));
   return to_response(list);
 }
@@ -216,11 +217,11 @@ std::vector<Route> runbook_routes(Runbooks& runbooks) {
   const std::vector errors{Errc::not_found, Errc::conflict, Errc::unavailable};
   // clang-format off
   return {
-      {.verb = "GET", .pattern = "/runbooks", .handler = bound(&list_runbooks, runbooks), .policy = reading, .query = {"export"},
+      {.verb = "GET", .pattern = "/runbooks", .handler = bound(&list_runbooks, runbooks), .policy = policies::reviewable(reading), .query = {"export"},
        .doc = {.id = "listRunbooks", .tag = "Administration", .summary = "List or export the runbooks that the caller may run",
                .response_type = &RunbookList::document, .errors = {Errc::unavailable}}},
       change_route<RunbookChange, RunbookOutcome>(
-          {.verb = "POST", .pattern = "/runbooks", .policy = writing, .query = {"if_match"}, .needs_writer = true,
+          {.verb = "POST", .pattern = "/runbooks", .policy = policies::reviewable(writing), .query = {"if_match"}, .needs_writer = true,
            .doc = {.id = "applyRunbooks", .tag = "Administration", .summary = "Add or replace runbooks, all or none",
                    .example = R"({"runbooks": [{"name": "uptime", "job": {"command": "uptime"}}]})",
                    .errors = {Errc::conflict, Errc::too_large, Errc::unavailable}}},
@@ -237,7 +238,7 @@ std::vector<Route> runbook_routes(Runbooks& runbooks) {
                .parameters = {{"name", "runbook_name"}}, .response_type = &RunbookRow::document,
                .errors = {Errc::not_found, Errc::unavailable}}},
       change_route<NoBody, RunbookOutcome>(
-          {.verb = "DELETE", .pattern = "/runbooks/{name}", .policy = writing, .query = {"dry_run", "if_match"}, .needs_writer = true,
+          {.verb = "DELETE", .pattern = "/runbooks/{name}", .policy = policies::reviewable(writing), .query = {"dry_run", "if_match"}, .needs_writer = true,
            .doc = {.id = "removeRunbook", .tag = "Administration", .summary = "Remove a runbook and its schedule",
                    .parameters = {{"name", "runbook_name"}}, .errors = errors}},
           "runbook.remove", std::bind_front(&remove_runbook, &runbooks)),

@@ -8,9 +8,10 @@
 
 namespace p2p {
 
-inline constexpr Option in_option{"--in", "SERVICE",
-                                  "use this service's account, folder, variables and limits, on one of its "
-                                  "machines unless you select some; requires the admin role"};
+inline constexpr Option in_option{
+    "--in", "SERVICE",
+    "use this service's account, folder, variables and limits, on one of its "
+    "machines unless you select some; requires the admin role, or a rule for own:SERVICE"};
 
 /// The machine on which `run --in` would run now. The node chooses it, as the plan of a job that is never started.
 [[nodiscard]] inline Result<std::string> ask_machine_with_service(P2PClient& client,

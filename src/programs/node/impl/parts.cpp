@@ -198,8 +198,12 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   settings.hosts.endpoints_dir = endpoints_folder(config, *state);
   settings.hosts.variables = config.variables;
   settings.hosts.environments = (state->path() / "venv").string();
-  settings.accounts = {config.require_account, config.allow_shared_account, listen.port, config.sdk_python,
-                       (state->path() / node_folder(listen.port)).string()};
+  settings.accounts = {config.require_account,
+                       config.allow_shared_account,
+                       listen.port,
+                       config.sdk_python,
+                       (state->path() / node_folder(listen.port)).string(),
+                       config.services_dir};
   settings.hosts.random = &random;
   settings.hosts.ports = make_program_ports();
   settings.hosts.audit = &*audit;
@@ -221,6 +225,10 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
   ServiceTasks::Hooks task_hooks;
   task_hooks.fill_vars = [this](const std::string& name, ServiceSettings& version) {
     return wiring->for_vars.fill_for_task(name, version);
+  };
+  task_hooks.check_secrets = [this](const std::string& name, const ServiceSettings& version,
+                                    const std::vector<std::string>& owned) {
+    return wiring->for_vars.check_secrets_for_owner(name, version, owned);
   };
   task_hooks.expects_files = [this](const std::string& name) {
     return wiring->deployed_data->expects_files(name);

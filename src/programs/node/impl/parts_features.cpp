@@ -142,9 +142,10 @@ Result<void> P2PAdminSystem::Parts::make_context(const Config& config) {
   api.request_rates = &request_rates;
   const auto start_in_service = [this](const TaskService& service, std::vector<std::string> command,
                                        UniqueFd input, ServiceTasks::Done started) {
-    service_tasks->start({service.name, service.other_version, service.needs_only_data,
-                          service.may_fill_lost_data, std::move(command), std::move(input), service.number},
-                         std::move(started));
+    service_tasks->start(
+        {service.name, service.other_version, service.needs_only_data, service.may_fill_lost_data,
+         std::move(command), std::move(input), service.number, service.owned_services},
+        std::move(started));
   };
   const auto kill_in_service = [this](const TaskService& service) {
     service_tasks->kill(service.name, service.number);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "hosting/accounts/account_data.hpp"
+#include "hosting/accounts/owned_service.hpp"
 #include "launcher/launch_request.hpp"
 
 namespace p2p {
@@ -67,8 +68,16 @@ bool is_launcher_enabled() {
 
 bool can_have_units(const AccountPolicy& policy) { return find_launcher(policy) != LauncherState::unusable; }
 
+bool gives_accounts(const AccountPolicy& policy) {
+  const LauncherState launcher = find_launcher(policy);
+  return launcher == LauncherState::ready || launcher == LauncherState::away;
+}
+
 AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service) {
   AccountFacts facts{.launcher = find_launcher(policy)};
+  if (const std::string file = account_requirement_file(policy, service);
+      !policy.services_dir.empty() && ::access(file.c_str(), F_OK) == 0)
+    facts.requirement = file;
   const AccountRecord record(policy, service);
   if (!record.exists()) return facts;
   facts.record = record.path();
@@ -84,6 +93,10 @@ HostingResult<AccountChoice> choose_account(Isolation asked, const AccountPolicy
   const std::string why = missing_launcher_text(facts.launcher);
   if (!facts.record.empty())
     return failed_step("account", "the service has its own account on this node, but " + why);
+  if (!facts.requirement.empty())
+    return failed_step("account", "an owner has deployed the service, so it needs its own account, but " +
+                                      why + "; or, to trust that owner with the node's account, delete " +
+                                      facts.requirement);
   if (policy.require_account) return failed_step("account", "services.require_account is set, but " + why);
   const std::string refusal = "the service asks for its own account, but " + why;
   if (facts.launcher == LauncherState::away) return failed_step("account", refusal);

@@ -18,6 +18,7 @@ struct AccountPolicy {
   std::uint16_t port = 0;
   std::string python_sdk{};  ///< its place tells whether this node is the installed one
   std::string folder{};      ///< nodes/PORT in the state directory
+  std::string services_dir{};
 };
 
 enum class LauncherState : std::uint8_t {
@@ -29,9 +30,10 @@ enum class LauncherState : std::uint8_t {
 
 struct AccountFacts {
   LauncherState launcher = LauncherState::unusable;
-  std::string record{};      ///< the path of its AccountRecord, if the service has run under its account
-  std::string own_data{};    ///< the data folder of that account
-  std::string stale_data{};  ///< its data_dir from before, if that still has files
+  std::string record{};       ///< the path of its AccountRecord, if the service has run under its account
+  std::string own_data{};     ///< the data folder of that account
+  std::string stale_data{};   ///< its data_dir from before, if that still has files
+  std::string requirement{};  ///< the path of its account_requirement_file, if that exists
 };
 
 struct AccountChoice {
@@ -42,6 +44,8 @@ struct AccountChoice {
 [[nodiscard]] bool is_launcher_enabled();
 /// Whether this node can use the launcher, at least once that is on.
 [[nodiscard]] bool can_have_units(const AccountPolicy& policy);
+/// Whether a service that asks for its own account gets one, or waits for it, instead of sharing the node's.
+[[nodiscard]] bool gives_accounts(const AccountPolicy& policy);
 
 [[nodiscard]] AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service);
 

@@ -193,7 +193,22 @@ void ServiceTasks::plan_next() {
       });
 }
 
+/// A command can do all that the service's own code can, so the same conditions apply as to an owner's deployment.
+Result<void> ServiceTasks::check_for_owner(const Start& start) const {
+  const auto& owned = start.request.owned_services;
+  if (!owned) return {};
+  if (!start.plan.has_own_account)
+    return fail(Errc::forbidden,
+                "it does not have its own account on this machine, so this requires the admin role; ask an "
+                "administrator");
+  if (start.request.needs_only_data) return {};
+  if (const std::string obstacle = obstacle_to_owner(start.plan.settings); !obstacle.empty())
+    return fail(Errc::forbidden, "an owner cannot run commands in this version, because " + obstacle);
+  return hooks_.check_secrets(start.source.service, start.plan.settings, *owned);
+}
+
 void ServiceTasks::on_planned(const StartPtr& start) {
+  if (auto allowed = check_for_owner(*start); !allowed) return start->finish(allowed);
   TaskPlan& plan = start->plan;
   const ProcessSettings& process = plan.settings.process;
   Result<std::vector<std::string>> secrets = hooks_.fill_vars(start->source.service, plan.settings);

@@ -13,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,10 @@ class ServiceTasks {
       std::function<Result<std::vector<std::string>>(const std::string& folder, ServiceSettings& settings)>;
   struct Hooks {
     FillVars fill_vars;
+    /// forbidden if the version reads a secret that a service outside `owned` receives too.
+    std::function<Result<void>(const std::string& folder, const ServiceSettings& settings,
+                               const std::vector<std::string>& owned)>
+        check_secrets;
     /// These two are as in DeployedData.
     std::function<bool(const std::string& folder)> expects_files;
     std::function<void(const std::string& folder, std::function<void(Result<DataPlace>)> done)> find_place;
@@ -35,9 +40,10 @@ class ServiceTasks {
   struct Request {
     std::string service{}, other_version{};  ///< as in TaskService
     bool needs_only_data = false, may_fill_lost_data = false;
-    std::vector<std::string> command{};  ///< of the task's process
-    UniqueFd channel{};                  ///< its stdin
-    std::uint32_t number = 0;            ///< as in TaskService
+    std::vector<std::string> command{};                        ///< of the task's process
+    UniqueFd channel{};                                        ///< its stdin
+    std::uint32_t number = 0;                                  ///< as in TaskService
+    std::optional<std::vector<std::string>> owned_services{};  ///< likewise
   };
   using Done = std::move_only_function<void(Result<void>)>;
 
@@ -60,6 +66,7 @@ class ServiceTasks {
   void check_data(const StartPtr& start);
   void enqueue(const StartPtr& start);
   void plan_next();
+  [[nodiscard]] Result<void> check_for_owner(const Start& start) const;
   void on_planned(const StartPtr& start);
   void install_packages(const StartPtr& start);
   void run(const StartPtr& start);

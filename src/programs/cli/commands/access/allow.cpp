@@ -42,7 +42,7 @@ std::string rule_sentence(const Value& rule, std::string_view verb) {
   std::string text = fmt::format("{} {} {}", cell_text(rule["user"]), verb, cell_text(rule["action"]));
   if (!rule["as"].is_null()) text += " as " + cell_text(rule["as"]);
   if (rule["ports"].size() > 0) text += " to port " + cell_text(rule["ports"]);
-  if (rule["action"] == Value("rights"))
+  if (rule["action"] == Value("rights") || rule["action"] == Value("review"))
     text += " in the whole cluster";
   else if (rule["machines"].size() > 0)
     text += " on " + cell_text(names_text(rule["machines"].get<std::vector<std::string>>()));
@@ -173,9 +173,9 @@ Command allow_command() {
       .name = "allow",
       .purpose = "let a user do one action on some machines (also ls, rm)",
       .run = &add_rule,
-      .arguments = user_and_action(
-          "run, shell, cp, forward, reboot, logs, audit, rights, mute, unit:GLOB, call:SERVICE/METHOD, "
-          "deploy:SERVICE or runbook:NAME"),
+      .arguments = user_and_action("run, shell, cp, forward, reboot, logs, audit, rights, mute, review, "
+                                   "unit:GLOB, call:SERVICE/METHOD, "
+                                   "deploy:SERVICE, own:SERVICE or runbook:NAME"),
       .options =
           {{.names = "--node",
             .value = "GLOB",
@@ -200,7 +200,8 @@ Command allow_command() {
            {.names = "--dry-run",
             .purpose = "print the matching machines and any warnings, without adding the rule"}},
       .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin allow eve unit:nginx --label team=shop",
+      .examples = {"p2p_admin allow eve own:shop --label team=shop",
+                   "p2p_admin allow eve unit:nginx --label team=shop",
                    "p2p_admin allow dan shell --node 'db-*' --as postgres",
                    "p2p_admin allow dan forward --node db-1 --port 5432 --expires 8h",
                    "p2p_admin allow group:auditors audit --node '*'", "p2p_admin allow eve rights"},

@@ -72,9 +72,9 @@ Command can_command() {
       .name = "can",
       .purpose = "show whether a user may do an action on some machines, and why",
       .run = &connected<ask_can>,
-      .arguments = user_and_action(
-          "run, shell, cp, forward, reboot, logs, audit, rights, mute, unit:NAME, call:SERVICE/METHOD, "
-          "deploy:SERVICE or runbook:NAME"),
+      .arguments = user_and_action("run, shell, cp, forward, reboot, logs, audit, rights, mute, review, "
+                                   "unit:NAME, call:SERVICE/METHOD, "
+                                   "deploy:SERVICE, own:SERVICE or runbook:NAME"),
       .options = {{"--as", "ACCOUNT", "the Unix account that the user would act as, for run, shell and cp"},
                   {"--port", "PORT", "the port, for forward"}},
       .option_sets = request_options | selector_options,

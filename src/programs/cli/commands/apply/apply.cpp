@@ -256,7 +256,8 @@ Command apply_command() {
           "the single commands. It stops at the first failure; repeat it to continue.\n"
           "Secrets and the URLs of webhooks are only named in the file; set them first. The exit status is 7 "
           "if "
-          "anything remains different, or a machine could not be checked. Requires the admin role."};
+          "anything remains different, or a machine could not be checked. Requires the admin role; a rule "
+          "for `review` is enough for --dry-run and --check."};
 }
 
 Command export_command() {

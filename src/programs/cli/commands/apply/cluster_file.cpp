@@ -125,6 +125,24 @@ Result<void> check_heading(const TomlNode& root, const FileSections& sections) {
   return {};
 }
 
+/// The node checks each request. But some lists leave out what a user may not see, which would look like a difference.
+Result<void> check_file_rights(P2PClient& client, const Value& session, bool only_reads) {
+  if (session["role"] == Value("admin")) return {};
+  const Value own = client.get("/auth/rules").value_or(Value());
+  bool is_reviewer = false;
+  for (std::size_t i = 0; i < own["rules"].size(); ++i)
+    if (own["rules"][i]["action"] == Value("review")) is_reviewer = true;
+  if (is_reviewer && only_reads) return {};
+  if (is_reviewer)
+    return fail(Errc::forbidden,
+                "applying a file requires the admin role; your rule for review allows --dry-run and --check");
+  return fail(
+      Errc::forbidden,
+      "reading the whole cluster requires the admin role, and this token has " + cell_text(session["role"]),
+      Value{{"hint",
+             "an administrator can allow export, --dry-run and --check with: p2p_admin allow NAME review"}});
+}
+
 }  // namespace
 
 FileSections make_file_sections() {
@@ -136,12 +154,10 @@ FileSections make_file_sections() {
   return sections;
 }
 
-Result<ClusterFacts> ClusterFacts::fetch(P2PClient& client) {
+Result<ClusterFacts> ClusterFacts::fetch(P2PClient& client, bool only_reads) {
   const Result<Value> session = client.get("/auth/session");
   if (!session) return fail(session.error());
-  if ((*session)["role"] != Value("admin"))
-    return fail(Errc::forbidden, "reading the whole cluster requires the admin role, and this token has " +
-                                     cell_text((*session)["role"]));
+  if (auto allowed = check_file_rights(client, *session, only_reads); !allowed) return fail(allowed.error());
   const Result<Value> status = client.get("/cluster/status");
   const Result<Value> nodes = status ? fetch_list(client, QueryBuilder("/cluster/nodes"), node_list) : status;
   if (!nodes) return fail(nodes.error());
@@ -183,7 +199,8 @@ Result<void> ClusterDescription::check_cluster(const ClusterFacts& facts) const 
 }
 
 Result<ApplyPlan> ClusterDescription::compare(ApplyConnection& connection, bool prunes) {
-  const Result<ClusterFacts> facts = ClusterFacts::fetch(connection.session.client());
+  const Result<ClusterFacts> facts = ClusterFacts::fetch(
+      connection.session.client(), connection.args.has("dry-run") || connection.args.has("check"));
   if (!facts) return fail(facts.error());
   if (auto same = check_cluster(*facts); !same) return fail(same.error());
   connection.is_networked = facts->is_networked;
@@ -219,7 +236,7 @@ Result<ApplyPlan> ClusterDescription::compare(ApplyConnection& connection, bool 
 }
 
 Result<std::string> export_cluster(ApplyConnection& connection, ApplyPlan& gaps) {
-  const Result<ClusterFacts> facts = ClusterFacts::fetch(connection.session.client());
+  const Result<ClusterFacts> facts = ClusterFacts::fetch(connection.session.client(), true);
   if (!facts) return fail(facts.error());
   connection.is_networked = facts->is_networked;
   connection.is_export = true;

@@ -14,8 +14,8 @@ struct ClusterFacts {
   bool is_networked = true;
   NodeRows machines{};  ///< as in ClusterModel
 
-  /// Fails unless the node is a coordinator, the caller an administrator, and all coordinators have this release.
-  [[nodiscard]] static Result<ClusterFacts> fetch(P2PClient& client);
+  /// Fails unless the node is a coordinator, the caller an administrator or, with `only_reads`, a reviewer, and all coordinators have this release.
+  [[nodiscard]] static Result<ClusterFacts> fetch(P2PClient& client, bool only_reads);
 };
 
 class ClusterDescription {

@@ -1,5 +1,5 @@
-// What a user with rules for `mute` may do. A mute selects machines anew whenever it is applied, also on coordinators that know no such
-// rules, so the limits of the rule become part of its selection.
+// Keeps a stored selection within a rule. Mutes and variables select machines anew whenever they are applied, also on nodes that
+// know no such rule, so the limits of the rule must be part of the selection.
 //
 // Pure. Threads: any.
 #pragma once
@@ -15,8 +15,8 @@ namespace p2p {
 /// result selects no machine that the rule does not. None if a name or glob of `asked` may reach beyond the rule's names.
 [[nodiscard]] std::optional<Selection> selection_within(Selection asked, const Rule& rule);
 
-/// Whether the mute is within the rule, or has only exact names, and the rule selects those machines now.
-[[nodiscard]] bool may_end_mute(const Selection& mute, const Rule& rule,
-                                std::span<const RuleMachine> machines);
+/// Whether the selection is within the rule, or has only exact names, and the rule selects those machines now.
+[[nodiscard]] bool is_within_rule(const Selection& selection, const Rule& rule,
+                                  std::span<const RuleMachine> machines);
 
 }  // namespace p2p

@@ -1,4 +1,4 @@
-#include "notify/mute_rights.hpp"
+#include "model/rule_selection.hpp"
 
 #include <algorithm>
 
@@ -6,13 +6,15 @@ namespace p2p {
 namespace {
 
 bool excludes_machines(const std::string& term) { return term.starts_with('!'); }
-bool is_exact_name(const std::string& term) { return term.find_first_of("*?[!") == std::string::npos; }
+bool is_exact_machine_name(const std::string& term) {
+  return term.find_first_of("*?[!") == std::string::npos;
+}
 
 bool is_among_rule_names(const std::string& term, const Rule& rule) {
   if (std::ranges::all_of(rule.nodes, excludes_machines) || std::ranges::count(rule.nodes, "*") > 0)
     return true;
   if (std::ranges::count(rule.nodes, term) > 0) return true;
-  return is_exact_name(term) && SelectionView{rule.nodes, {}}.selects({term});
+  return is_exact_machine_name(term) && SelectionView{rule.nodes, {}}.selects({term});
 }
 
 }  // namespace
@@ -32,9 +34,9 @@ std::optional<Selection> selection_within(Selection asked, const Rule& rule) {
   return asked;
 }
 
-bool may_end_mute(const Selection& mute, const Rule& rule, std::span<const RuleMachine> machines) {
-  if (selection_within(mute, rule) == mute) return true;
-  return !mute.nodes.empty() && std::ranges::all_of(mute.nodes, [&](const std::string& term) {
+bool is_within_rule(const Selection& selection, const Rule& rule, std::span<const RuleMachine> machines) {
+  if (selection_within(selection, rule) == selection) return true;
+  return !selection.nodes.empty() && std::ranges::all_of(selection.nodes, [&](const std::string& term) {
     const auto machine = std::ranges::find(machines, term, &RuleMachine::id);
     return machine != machines.end() && rule.selects(*machine);
   });
