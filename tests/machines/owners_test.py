@@ -97,6 +97,7 @@ class Owners(MachinesTest):
         self.ctl.run("p2p_admin var set LIMIT=private-limit --for billing --node web-1 --force")
         before = self.pid("billing")
         for words in ("logs", "logs --service billing", "logs --service '*'", "logs --service cart --service billing",
+                      "crashes billing", "crashes cart --node web-2",
                       "logs --service cart --node web-2", "logs --journal --node web-1", "call system.read_log --target web-1",
                       "service restart billing --node web-1", "service restart cart --node web-2",
                       "service disable system --node web-1 --yes", "run --in billing -- id", "run --in cart --node web-2 -- id",

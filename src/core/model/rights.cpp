@@ -180,9 +180,11 @@ Result<CallerPtr> Rights::admit_call(const CallerPtr& caller, const MethodPath& 
     const Result<CallerPtr> by_call = admit(caller, {.action = Action::call, .object = path.text()}, nodes);
     return by_call ? by_call : admitted;
   }
-  if (is("read_log") && (actions_held(*caller) & actions_of(Action::own)) != 0) {
+  if ((is("read_log") || is("read_crashes")) && (actions_held(*caller) & actions_of(Action::own)) != 0) {
     Result<CallerPtr> by_call = admit(caller, {.action = Action::call, .object = path.text()}, nodes);
-    return by_call ? by_call : admit_to_log(*this, caller, params["service"], nodes);
+    if (by_call) return by_call;
+    return admit_to_log(*this, caller, is("read_log") ? params["service"] : Value::array({params["service"]}),
+                        nodes);
   }
   if (!has_own_action(path)) return admit(caller, {.action = Action::call, .object = path.text()}, nodes);
   if (is("read_journal")) return admit(caller, {.action = Action::logs}, nodes);

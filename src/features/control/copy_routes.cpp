@@ -9,6 +9,7 @@
 #include "control/control.hpp"
 #include "control/copy_reading.hpp"
 #include "control/copy_rows.hpp"
+#include "model/rights.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 
 namespace p2p {
@@ -95,9 +96,14 @@ void add_log_lines(Value& copy, const FanOutRow& row) {
   row.error ? copy.set("log_error", row.error->message()) : copy.set("logs", std::move(lines));
 }
 
-/// Rules do not open a node's log, so the role decides, as in GET /cluster/logs. Each node checks it again.
+/// As in GET /cluster/logs, it takes the role, or ownership of the service on that machine. Each node checks it again.
 void send_with_logs(ApiContext& api, const Request& request, const std::shared_ptr<CopiesOfService>& found) {
-  if (!check_access(policies::read_logs, *request.caller)) {
+  const auto may_read = [&](const Rights::Nodes& ids) {
+    return api.runner.rights()
+        .admit_to_service(request.caller, policies::read_logs.min_role, found->name, ids)
+        .has_value();
+  };
+  if (!request.caller->has_scope(policies::read_logs.scope) || !may_read({})) {
     found->logs_omitted = "role";
     return found->send();
   }
@@ -105,6 +111,10 @@ void send_with_logs(ApiContext& api, const Request& request, const std::shared_p
   std::vector<Value*> copies;
   for (Value& copy : found->copies) {
     if (copy["status"] == Value("unknown")) continue;
+    if (!may_read({copy["node_id"].as_string()})) {
+      found->logs_omitted = "role";
+      continue;
+    }
     if (nodes.size() == max_logged_copies) {
       found->logs_omitted = "limit";
       break;

@@ -149,11 +149,14 @@ void list_service_crashes(ApiContext& api, const Request& request, HttpExchange&
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
   const Responder respond = responder(api, request, exchange);
-  const Result<NodeFilter> filter = read_process_selectors(request, *query);
+  Result<NodeFilter> filter = read_process_selectors(request, *query);
   if (!filter) return respond(fail(filter.error()));
   const auto all = std::make_shared<ServiceCrashes>(std::string(request.path_params[0]));
+  const Value params{{"service", all->service}};
+  if (auto admitted = admit_reader(api, request, "read_crashes", params, *filter); !admitted)
+    return respond(fail(admitted.error()));
   read_process_records(
-      api, request, *filter, "read_crashes", Value{{"service", all->service}},
+      api, request, *filter, "read_crashes", params,
       [all](const FanOutRow& row) { return add_crashes_of_node(*all, row); },
       [all, respond](Array accounts) {
         all->nodes = std::move(accounts);
@@ -185,7 +188,7 @@ void add_process_routes(NodeContext& node) {
                  "omitted": {"type": "integer", "description": "How many further copies are not listed; select them with `node`"},
                  "nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},
       {.verb = "GET", .pattern = "/services/{name}/crashes", .handler = &list_service_crashes,
-       .policy = policies::read_logs, .query = {"node", "role", "tag", "service", "status"},
+       .policy = policies::for_owners(policies::read_logs), .query = {"node", "role", "tag", "service", "status"},
        .doc = {.id = "listServiceCrashes", .tag = "Services",
                .summary = "List the recent crashes and failed starts of a service, with their last lines",
                .parameters = {{"name", "deployed_service"}},

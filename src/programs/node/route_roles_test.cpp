@@ -138,7 +138,7 @@ constexpr RoleRow role_table[] = {
     {"GET", "/cluster/services/{name}", "--yyyy"},
     {"GET", "/cluster/activity", "--yyyy"},
     {"GET", "/services/{name}/usage", "--yyyy"},
-    {"GET", "/services/{name}/crashes", "---yy-"},
+    {"GET", "/services/{name}/crashes", "---yy-", "own"},
     {"GET", "/cluster/facts", "--yyyy"},
     {"GET", "/cluster/facts/keys", "--yyyy"},
     {"POST", "/cluster/facts/refresh", "---yy-"},

@@ -1,5 +1,7 @@
 #include "service_layer/lists/read_nodes.hpp"
 
+#include "model/rights.hpp"
+
 namespace p2p {
 CallerPtr cluster_reader(const Request& request, std::string_view method) {
   if (request.caller->scopes.empty()) return request.caller;
@@ -43,6 +45,26 @@ void read_nodes(const Peers& peers, BroadcastOrigin origin, std::string_view met
         on_row(row);
       },
       [accounts, done = std::move(done)] { done(std::move(*accounts)); });
+}
+
+Result<void> admit_reader(const ApiContext& api, const Request& request, std::string_view method,
+                          const Value& params, NodeFilter& nodes) {
+  const Role needed = request.route->policy.min_role;
+  if (covers(request.caller->role, needed)) return {};
+  const auto admit = [&](const Rights::Nodes& ids) {
+    return api.runner.rights().admit_call(request.caller, {"system", method}, params, needed, ids);
+  };
+  Rights::Nodes ids = nodes.choose(api.node.known_nodes());
+  if (nodes.selector().empty()) {
+    Rights::Nodes allowed = ids;
+    std::erase_if(allowed, [&admit](const std::string& id) { return !admit({id}); });
+    if (!allowed.empty()) {
+      ids = std::move(allowed);
+      nodes.narrow_to(ids);
+    }
+  }
+  const Result<CallerPtr> admitted = admit(ids);
+  return admitted ? Result<void>() : fail(admitted.error());
 }
 
 }  // namespace p2p

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "service_layer/api_context.hpp"
+#include "service_layer/lists/node_filter.hpp"
 
 namespace p2p {
 
@@ -36,5 +37,10 @@ void read_nodes(const Peers& peers, BroadcastOrigin origin, std::string_view met
                 std::function<void(Array accounts)> done,
                 std::chrono::milliseconds timeout = cluster_read_timeout);
 [[nodiscard]] BroadcastOrigin cluster_read_origin(const Request& request, std::string_view method);
+
+/// For a route that rules open to lower roles: forbidden unless the caller may call `method` of `system` on all of `nodes`. An empty
+/// filter becomes the machines that the caller's rules select. Each node checks again.
+[[nodiscard]] Result<void> admit_reader(const ApiContext& api, const Request& request,
+                                        std::string_view method, const Value& params, NodeFilter& nodes);
 
 }  // namespace p2p

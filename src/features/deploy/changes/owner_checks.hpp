@@ -1,4 +1,4 @@
-// The conditions under which a user may deploy by the rule `own:` (docs/adr/0088-an-owner-stays-in-the-account.md).
+// The conditions under which a user may deploy by the rule `own:` (docs/adr/0090-an-owner-stays-in-the-account.md).
 //
 // Threads: the main loop; the first function on any.
 #pragma once

@@ -3,7 +3,6 @@
 
 #include "base/text/lower_case.hpp"
 #include "base/time/units.hpp"
-#include "model/rights.hpp"
 #include "records/logs/log_follow.hpp"
 #include "records/logs/log_query.hpp"
 #include "records/paging/cluster_follow.hpp"
@@ -12,6 +11,7 @@
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/list_query.hpp"
 #include "service_layer/lists/node_filter.hpp"
+#include "service_layer/lists/read_nodes.hpp"
 
 namespace p2p {
 namespace {
@@ -161,28 +161,6 @@ Value filters_of(const Query& query, const LogQuery& read) {
   return params;
 }
 
-/// An owner gets the log of the machines that the rule selects, unless the request names others. Each node checks again.
-Result<void> admit_to_logs(const ApiContext& api, const Request& request, const Value& filters,
-                           NodeFilter& nodes) {
-  if (covers(request.caller->role, policies::read_logs.min_role)) return {};
-  const auto admit = [&](const Rights::Nodes& ids) {
-    return api.runner.rights().admit_call(request.caller, {"system", "read_log"}, filters,
-                                          policies::read_logs.min_role, ids);
-  };
-  const bool has_chosen = !nodes.selector().empty();
-  Rights::Nodes ids = nodes.choose(api.node.known_nodes());
-  if (!has_chosen) {
-    Rights::Nodes allowed = ids;
-    std::erase_if(allowed, [&admit](const std::string& id) { return !admit({id}); });
-    if (!allowed.empty()) {
-      ids = std::move(allowed);
-      nodes.narrow_to(ids);
-    }
-  }
-  const Result<CallerPtr> admitted = admit(ids);
-  return admitted ? Result<void>() : fail(admitted.error());
-}
-
 void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
@@ -191,7 +169,8 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
   Result<NodeFilter> nodes =
       NodeFilter::read(*query, query->all("status"), NodeFilter::ServiceParameter::filters_rows);
   if (!nodes) return respond_error(api, request, exchange, nodes.error());
-  if (auto admitted = admit_to_logs(api, request, filters_of(*query, *log_query), *nodes); !admitted)
+  if (auto admitted = admit_reader(api, request, "read_log", filters_of(*query, *log_query), *nodes);
+      !admitted)
     return respond_error(api, request, exchange, admitted.error());
   if (log_query->follow)
     return follow_cluster_log(

@@ -1,4 +1,4 @@
-// What keeps a service that a user owns by the rule `own:` within its own account (docs/adr/0088-an-owner-stays-in-the-account.md).
+// What keeps a service that a user owns by the rule `own:` within its own account (docs/adr/0090-an-owner-stays-in-the-account.md).
 //
 // Threads: any. The functions that take a policy use the disk.
 #pragma once
