@@ -95,6 +95,19 @@ test('the number of copies changes after its plan, and a rollback restores it', 
   await close(page);
 });
 
+test('a plan is not carried out after somebody else has changed the deployment', async () => {
+  const page = await open('services/shop');
+  await action(page, 'Roll back').click();
+  await page.getByRole('dialog').getByText('Batches').waitFor();
+  const before = await api(page, 'GET', '/deployments/shop');
+  await api(page, 'POST', '/deployments', { service: 'shop', package: before.package, same_nodes: true, replace_after_ms: 60_000, healthy_for_ms: 0 });
+  await button(page.getByRole('dialog'), 'Roll back').click();
+  await page.getByRole('dialog').getByText('Nothing was rolled back').waitFor();
+  await rollout(page).getByText('runs in all 2 copies').waitFor();
+  assert.deepEqual(await versions(page), [2, 2]);
+  await close(page);
+});
+
 test('a viewer sees the state and the charts, and is told what the rest requires', async () => {
   const page = await open('settings', { locale: 'ru' });
   await page.request.post(`${base}/auth/session`, { data: { token: viewer }, headers: { origin: base } });

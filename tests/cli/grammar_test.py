@@ -97,7 +97,7 @@ class Grammar(CliCase):
         needs_more = {"user ls", "allow ls", "token ls", "hub ls", "coordinators ls", "unit ls"}   # network mode, or systemd
         others = {"status", "doctor", "audit verify"}
         for name in sorted({name for name in lists if name.endswith(" ls")} - needs_more | others):
-            done = self.cli(*name.split(), "-o", "csv")
+            done = self.cli(*name.split(), *(["system"] if name == "crashes ls" else []), "-o", "csv")
             self.assertIn(done.code, (0, 1) if name == "doctor" else (0,), (name, done))
             heading, *rows = csv.reader(io.StringIO(done.out), strict=True)
             self.assertGreater(len(heading), 1, (name, done))

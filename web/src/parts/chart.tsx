@@ -128,7 +128,7 @@ export function Chart({ label, lines, points, marks }: { label: string; lines: L
             values: (_: uPlot, ticks: number[]) => ticks.map((tick) => (isBytes(unit) || unit.startsWith('%') ? valueText(tick, unit) : number(tick, 2))),
           })),
         ],
-        scales: Object.fromEntries(units.map((unit) => [unit, { range: (_: uPlot, __: number, most: number) => [0, unit === '%' ? 100 : Math.max(most * 1.1, 1)] as [number, number] }])),
+        scales: Object.fromEntries(units.map((unit) => [unit, { range: (_: uPlot, __: number, most: number) => [0, unit === '%' ? 100 : Math.max(most * 1.1, unit === coreShare ? 5 : 1)] as [number, number] }])),
       },
       points.peek() as uPlot.AlignedData,
       element,

@@ -7,7 +7,7 @@ import { Empty, ProblemBox } from '../../parts/problem.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { texts } from '../../texts.ts';
 import { ago, dateAndTime } from '../../units.ts';
-import { Lacking } from './lacking.tsx';
+import { Lacking, Uncovered } from './lacking.tsx';
 import { type Crash, type CrashList, runsOf } from './records.ts';
 import { useFirstOf } from './show_more.tsx';
 
@@ -62,12 +62,12 @@ function Run({ run, isOpen }: { run: Crash[]; isOpen: boolean }) {
   );
 }
 
-export function Crashes({ service, crashes: { data, error }, isAllowed }: { service: string; crashes: Loaded<CrashList>; isAllowed: boolean }) {
+export function Crashes({ service, nodes, crashes: { data, error }, isAllowed }: { service: string; nodes: string[]; crashes: Loaded<CrashList>; isAllowed: boolean }) {
   const [runs, more] = useFirstOf(runsOf(data?.crashes ?? []), 3);
   return (
     <section id="crashes" aria-label={t('title')}>
       <h2>{t('title')}</h2>
-      {!isAllowed && <Lacking service={service} text={t('role')} />}
+      {isAllowed ? <Uncovered service={service} nodes={nodes} /> : <Lacking service={service} text={t('role')} />}
       {error !== null && <ProblemBox error={error} />}
       <Missing nodes={data?.nodes} />
       {data && runs.length === 0 && <Empty title={t('none')} />}

@@ -1,7 +1,7 @@
 // A rollback, and a change of the number of copies. Each shows the node's plan, and starts a rollout that rollout.tsx follows.
 import { useState } from 'preact/hooks';
 
-import { path, post, query } from '../../api.ts';
+import { ApiError, get, path, post, query } from '../../api.ts';
 import { copyCount, type Deployment, isUnfinished, shortHash } from '../../deployments.ts';
 import { ask, Dialog } from '../../parts/dialog.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
@@ -12,13 +12,15 @@ import { texts } from '../../texts.ts';
 const t = texts({
   en: {
     back: 'The service will return to its previous deployment.', stop: 'The rollout will stop, and its nodes will return to their previous state.', canaries: 'The canary copies will return to the deployed version.',
-    title: 'Change copies', count: 'Number of copies', all: 'One on every selected machine', among: 'The copies run on {machines}.', plan: 'Show the plan', cancel: 'Cancel', effect: 'The node has chosen these machines.',
+    title: 'Change copies', count: 'Number of copies', all: 'One on every selected machine', among: 'The copies run on {machines}.', plan: 'Show the plan', cancel: 'Cancel', effect: 'The version stays the same, and the node chooses the machines.',
     version: 'Version', copies: 'Copies', onEach: 'one per machine', starts: 'Starts on', stops: 'Stops on', batches: 'Batches', to: 'becomes', off: 'Not reachable now', dropped: 'The canary versions on {nodes} will be replaced.',
+    outdated: 'The deployment has changed since this plan was made', again: 'Nothing was rolled back. Close this dialog, and ask for a new plan.',
   },
   ru: {
     back: 'Сервис вернётся к предыдущему развёртыванию.', stop: 'Раскатка остановится, и её узлы вернутся к тому, что у них было.', canaries: 'Пробные копии вернутся к основной версии.',
-    title: 'Изменить число копий', count: 'Число копий', all: 'По одной на каждой выбранной машине', among: 'Где работают копии: {machines}.', plan: 'Показать план', cancel: 'Отмена', effect: 'Узел выбрал эти машины.',
+    title: 'Изменить число копий', count: 'Число копий', all: 'По одной на каждой выбранной машине', among: 'Где работают копии: {machines}.', plan: 'Показать план', cancel: 'Отмена', effect: 'Версия останется прежней, а машины выберет узел.',
     version: 'Версия', copies: 'Копии', onEach: 'по одной на машину', starts: 'Запустится на', stops: 'Остановится на', batches: 'Шагов', to: 'станет', off: 'Сейчас недоступны', dropped: 'Пробные версии на {nodes} будут заменены.',
+    outdated: 'Развёртывание изменилось после составления плана', again: 'Ничего не возвращено. Закройте это окно и запросите план заново.',
   },
 });
 
@@ -61,7 +63,15 @@ export async function planRollback(deployment: Deployment, started: () => void):
   const target = path`/deployments/${deployment.service}/rollback`;
   const plan = await post<Deployment>(target, { dry_run: true });
   const effect = plan.rollout.rolling_back || isUnfinished(deployment) ? 'stop' : Object.keys(deployment.canaries).length > 0 ? 'canaries' : 'back';
-  ask({ ...questionOf(deployment, plan), title: repairTitle('rollback'), effect: t(effect), command: `p2p_admin deploy rollback ${deployment.service}`, run: () => post(target).then(started) });
+  // A rollback undoes whatever is the last deployment, and somebody may make another while the plan is shown.
+  const run = async () => {
+    const now = await get<Deployment>(path`/deployments/${deployment.service}`);
+    if (now.at !== deployment.at || now.digest !== deployment.digest || isUnfinished(now) !== isUnfinished(deployment) || now.rollout.package !== deployment.rollout.package)
+      throw new ApiError({ title: t('outdated'), status: 409, detail: t('again') });
+    await post(target);
+    started();
+  };
+  ask({ ...questionOf(deployment, plan), title: repairTitle('rollback'), effect: t(effect), command: `p2p_admin deploy rollback ${deployment.service}`, run });
 }
 
 /** The request names a version, so `if_match` keeps it from undoing a deployment that somebody makes meanwhile. */
@@ -72,7 +82,7 @@ async function planCopies(deployment: Deployment, copies: number | 'all', starte
   const question = questionOf(deployment, plan);
   const replaced = Object.keys(deployment.canaries).filter((node) => !plan.canaries[node]);
   if (replaced.length > 0) question.warnings.push(t('dropped', { nodes: replaced.join(', ') }));
-  const command = `p2p_admin deploy ${deployment.service} --same-nodes --copies ${copies}`;
+  const command = `p2p_admin deploy FOLDER --name ${deployment.service} --same-nodes --copies ${copies}`;
   ask({ ...question, title: t('title'), effect: t('effect'), danger: plan.rollout.removes.length > 0, command, run: () => post(target, body).then(started) });
 }
 

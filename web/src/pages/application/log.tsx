@@ -12,7 +12,7 @@ import { link, parameter, setParameters } from '../../route.ts';
 import { may } from '../../session.ts';
 import { texts } from '../../texts.ts';
 import { Line } from '../logs.tsx';
-import { Lacking } from './lacking.tsx';
+import { Lacking, Uncovered } from './lacking.tsx';
 import { mostLines, useLog } from './log_lines.ts';
 
 const t = texts({
@@ -46,8 +46,8 @@ function Viewer({ service, nodes }: { service: string; nodes: string[] }) {
         <button type="button" aria-pressed={follows} onClick={() => setFollows(!follows)}><Icon of={Radio} /> {t('follow')}</button>
       </div>
       {log.error !== null && <ProblemBox error={log.error} />}
-      {/* An owner's rule need not cover the machines that have no copy. */}
-      <Missing nodes={log.nodes.filter((one) => one.outcome !== 'denied' || nodes.includes(one.node_id))} />
+      <Uncovered service={service} nodes={nodes} />
+      <Missing nodes={log.nodes} />
       <LogView key={[level, node, text].join()} label={t('lines')}>
         {log.cursor && <button type="button" class="more small" onClick={log.showEarlier}>{t('earlier')}</button>}
         {log.isCut && <div class="dropped">{t('cut', { n: mostLines })}</div>}

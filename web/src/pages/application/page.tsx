@@ -59,6 +59,7 @@ export function ServicePage({ name }: { name: string }) {
   const listed = allServices.value?.find((one) => one.name === name);
   const facts = copies.data ?? listed;
   const isProgram = (copies.data?.kind ?? listed?.kind) === 'program';
+  const nodes = copies.data?.copies.map((copy) => copy.node_id) ?? [];
   // The table of copies has named these already.
   const silent = new Set(copies.data?.nodes.filter((node) => node.outcome !== 'ok').map((node) => node.node_id));
   return (
@@ -77,12 +78,12 @@ export function ServicePage({ name }: { name: string }) {
       {hasProcess && <UsageCharts usage={usage} deployment={deployment.data} crashes={crashes.data} silent={silent} />}
       {hasProcess && (
         <div class="application-records">
-          <Crashes service={name} crashes={crashes} isAllowed={readsLog} />
+          <Crashes service={name} nodes={nodes} crashes={crashes} isAllowed={readsLog} />
           <History service={name} deployment={deployment.data} error={deployment.error} isAllowed={deployment.isAllowed} isByHand={deployment.isByHand} crashes={crashes.data} />
         </div>
       )}
       {facts && !isProgram && <>{copies.data && <ServiceCharts service={copies.data} />}<Methods service={name} /></>}
-      <ServiceLog service={name} nodes={copies.data?.copies.map((copy) => copy.node_id) ?? []} isAllowed={readsLog} />
+      <ServiceLog service={name} nodes={nodes} isAllowed={readsLog} />
       {copies.data && isProgram && <Endpoints service={copies.data} />}
       {mayByRoleOrRule('admin', `own:${name}`) && <ServiceVars service={name} />}
       {copies.data && <Accounts service={copies.data} />}
