@@ -129,7 +129,11 @@ CopySite::State CopyWatch::judge(const Deployment& deployment, const FleetNode& 
                                  Instant now) {
   const Copies& copies = *deployment.copies;
   Held& held = note_contact(copies, node, now);
-  if (!node.responds()) return judge_silent(copies, node, held, now);
+  if (!node.responds()) {
+    const State state = judge_silent(copies, node, held, now);
+    // A copy that was told to stop must not take the place of its replacement, even if a job has claimed its machine.
+    return state == State::settling && is_being_stopped(deployment, node.id) ? State::absent : state;
+  }
   const bool is_up = note_report(deployment, node, held, now);
   if (const std::optional<State> state = judge_withdrawn(deployment, node, held)) return *state;
   if (held.readiness == Readiness::ready) return judge_ready(node, held, now);
