@@ -13,7 +13,7 @@ run = ["sh", "-c", "echo {name} says {version}; echo {version} $(id -un) $MODE >
 linger = 0
 """
 PYTHON = "from service_framework import BaseService\nclass Run(BaseService): pass\n"
-SERVICES = "/var/lib/p2p_admin/services"
+SERVICES = "/etc/p2p_admin/services"
 QUICKLY = "--healthy-for 0s --yes"
 
 
@@ -185,15 +185,16 @@ class Owners(MachinesTest):
         rule = re.search(r"rule (\w+):", self.own("news", "--node web-1").out)[1]
         self.folder("news", "v1")
         self.eve(f"deploy news --node web-1 {QUICKLY}")
+        command, pid = "echo $$ >$DATA_DIR/pid; exec sleep 777", "/var/lib/p2p_admin-services/news@8001/pid"
         work = [self.ctl.start(self.line(words) + f" >/tmp/{name} 2>&1", stdin=subprocess.DEVNULL)
-                for name, words in (("log", "logs --service news --follow"), ("job", "run --in news -- sleep 777"))]
+                for name, words in (("log", "logs --service news --follow"), ("job", f"run --in news -- '{command}'"))]
         for process in work:
             self.addCleanup(process.wait)
             self.addCleanup(process.kill)
-        wait_for("both", lambda: self.web.succeeds("pgrep -fx 'sleep 777'") and self.ctl.succeeds("grep -q 'says v1' /tmp/log"))
+        wait_for("both", lambda: self.web.succeeds(f"test -s {pid}") and self.ctl.succeeds("grep -q 'says v1' /tmp/log"))
         self.ctl.run(f"p2p_admin allow rm {rule} --yes")
         wait_for("their end", lambda: all(process.poll() is not None for process in work))
-        wait_for("the command's end", lambda: not self.web.succeeds("pgrep -fx 'sleep 777'"))
+        wait_for("the command's end", lambda: not self.web.succeeds(f"test -e /proc/$(cat {pid})"))
 
 
 if __name__ == "__main__":

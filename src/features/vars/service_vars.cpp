@@ -34,6 +34,8 @@ ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
     Reader& reader = readers_.try_emplace(folder, Reader{.touched_by = change_}).first->second;
     reader.service = service;
     reader.offered.vars = settings.vars;
+    reader.offered.process = settings.process;
+    reader.offered.role = settings.role;
     reader.offered.var_types = settings.var_types;
     reader.offered.replaced_types = settings.replaced_types;
     reader.extra_time = longest_program_change(settings);

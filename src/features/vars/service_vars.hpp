@@ -31,7 +31,8 @@ class ServiceVars {
  private:
   struct Reader {
     std::string service{};
-    ServiceSettings offered{};  // only what the version that was offered last says about variables
+    ServiceSettings
+        offered{};  // only what the version that was offered last says about variables and its rights
     std::map<std::string, std::int64_t> versions{};  // in use, by key of `config`
     std::string loaded_with{}, tried{};  // the `mark_of` its last load, and of its last config_changed()
     std::string refusal{};               // why it runs with other values than the current ones

@@ -119,6 +119,8 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
           OfferedVersion version{request.package, "its settings cannot be read yet; upload it first"};
           if (found)
             version = {request.package, found->owner_obstacle, found->variables};
+          else if (request.is_dry_run && request.service_toml.empty() && request.program)
+            version.obstacle.clear();  // an earlier client says no more; the deployment itself is checked
           else if (request.is_dry_run)
             version = {request.package, obstacle_to_owner_in(request.service_toml),
                        variables_of(request.service_toml)};

@@ -146,8 +146,8 @@ void describe_settings(const LocalPackage& package, Value& body) {
   if (!keys.empty()) body.set("settings", Array(keys.begin(), keys.end()));
   if (std::ranges::count(keys, stateful_setting) > 0) body.set("stateful", true);
   if (const auto program = program_facts_in(package.archive)) body.set("program", to_request(*program));
-  // From this, a dry run before the upload finds the machines that lack a variable.
-  if (std::string text = packaged_service_toml(package.archive); !variables_of(text).empty())
+  // From this, a dry run before the upload finds the machines that lack a variable, and what an owner may not deploy.
+  if (std::string text = packaged_service_toml(package.archive); !text.empty())
     body.set("service_toml", std::move(text));
 }
 
