@@ -21,7 +21,10 @@ test('an owner who is only a viewer finds why the shop has crashed and rolls it 
   await crash.locator('pre').getByText("KeyError: '<b>vat</b>'").waitFor();
   await crash.getByText(faulty).waitFor();
   await region(page, 'Deployments').getByRole('listitem').filter({ hasText: faulty }).getByText('1 crash').waitFor();
+  const unrelated = region(page, 'Log lines').getByText('running as pid').first();
+  await unrelated.waitFor();
   await page.getByLabel('Search the log').fill('keyerror');
+  await unrelated.waitFor({ state: 'detached' });
   await region(page, 'Log lines').getByText('KeyError').first().waitFor();
   await page.getByRole('figure', { name: 'Memory' }).locator('details td').getByText(/\d MiB/).first().waitFor({ state: 'attached' });
   await checkLook(page, 'owner');

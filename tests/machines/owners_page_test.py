@@ -27,7 +27,7 @@ class OwnersPage(MachinesTest):
         for version in 1, 2:
             for name, text in shop_files(version, 'isolation = "account"\nlimits.memory_mib = 100').items():
                 ctl.put(f"/srv/shop/{name}", text)
-            ctl.run("runuser -u eve -- p2p_admin deploy /srv/shop --node web-1 --healthy-for 0s")
+            ctl.run("p2p_admin deploy /srv/shop --node web-1 --healthy-for 0s")
 
         ui = ctl.start("exec runuser -u eve -- p2p_admin ui --port 8100 --no-browser >/tmp/ui 2>&1")
         self.addCleanup(lambda: (ui.kill(), ui.wait()))

@@ -9,6 +9,7 @@ import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { flagsText } from '../selection_text.ts';
+import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import { copiesInterval } from './service_copies.tsx';
 
@@ -32,9 +33,9 @@ type Change = Schemas['VariableChange'];
 type Listing = Schemas['Variables'];
 type Wanted = Schemas['VariableRequest'];
 
-/** An entry may also be for other services, which keep it. */
+/** An entry may also be for other services, which keep it. An owner can change only those that are not. */
 async function review(wanted: Wanted, service: string, onStarted: () => void): Promise<void> {
-  const entry = (await post<Change>('/vars', { ...wanted, dry_run: true })).vars[0]!;
+  const entry = (await post<Change>('/vars', { ...wanted, ...(may('admin') ? {} : { for: [service] }), dry_run: true })).vars[0]!;
   const body = { ...wanted, for: [...new Set([...entry.for, service])] };
   const plan = await post<Change>('/vars', { ...body, dry_run: true });
   const set = wanted.set?.[0];

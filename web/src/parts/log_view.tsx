@@ -8,8 +8,9 @@ export function LogView({ label, children }: { label: string; children: Componen
   useLayoutEffect(() => {
     if (atEnd.current) view.current!.scrollTop = view.current!.scrollHeight;
   });
-  const onScroll = () => {
-    const { scrollTop, scrollHeight, clientHeight } = view.current!;
+  // The event may arrive after the box has been removed, when `view` is empty.
+  const onScroll = (event: Event) => {
+    const { scrollTop, scrollHeight, clientHeight } = event.currentTarget as HTMLElement;
     atEnd.current = scrollTop + clientHeight > scrollHeight - 30;
   };
   return <div class="log" ref={view} onScroll={onScroll} tabIndex={0} role="region" aria-label={label}>{children}</div>;
