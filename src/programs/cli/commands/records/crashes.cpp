@@ -6,6 +6,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/records/log_requests.hpp"
 #include "cli/commands/services/service_copies.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 
@@ -49,9 +50,12 @@ std::string crashes_text(const Value& found, WallTime now) {
 }
 
 std::string nodes_without_crashes_text(Value accounts) {
-  for (Value& account : accounts.make_array())
+  for (Value& account : accounts.make_array()) {
+    if (shown_outcome(account) == "unknown")
+      account.set("outcome", "there is no node " + cell_text(account["node_id"]));
     if (account["outcome"] == Value("no_such_method"))
       account.set("outcome", "an earlier release records no crashes");
+  }
   return unreported_nodes_text(accounts);
 }
 
