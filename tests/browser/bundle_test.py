@@ -11,9 +11,10 @@ from testbed import npm_packages
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 WEB = ROOT / "web"
-# Of all files together, as they are sent. Raise it only with a reason. The scripts, styles and licences have 270 KiB: 240 before
-# the icons, the overview's picture and the application's page. The typeface has 70 KiB, of which an English page loads 48; without
-# it, the type scale and the widths of tables would differ on every system.
+# Of all files together, as they are sent. Raise it only with a reason. It was 240 KiB before these two:
+#  * 30 KiB for the icons, the overview's picture and the application's page;
+#  * 70 KiB for the typeface, of which an English page loads 48. Without it, the type scale and the widths of tables would
+#    differ on every system.
 MOST_BYTES = 340 * 1024
 
 

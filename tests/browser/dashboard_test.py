@@ -76,6 +76,9 @@ class Dashboard(BrowserCase):
         self.folders.put("greeter", {"main.py": SERVICE})
         self.in_browser("overview.mjs", self.node("coordinator", "--node-id", "alone"))
 
+    def test_the_form_for_rules(self) -> None:
+        self.in_browser("rule_form.mjs", self.node("coordinator"))
+
     def test_a_thousand_machines(self):
         print(self.in_browser("large.mjs", self.node("coordinator")))
 

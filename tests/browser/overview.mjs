@@ -41,9 +41,9 @@ async function checkAll(page, name) {
   await checkLook(page, name);
 }
 
-test('one machine shows its services, and that all is well, also on the first screen of a phone', async () => {
+test('one machine shows its services, and that it is healthy, also on the first screen of a phone', async () => {
   const page = await open('', { viewport: { width: 390, height: 664 } });
-  await assertOnFirstScreen(page, page.getByText('All is well'));
+  await assertOnFirstScreen(page, page.getByText('The cluster is healthy'));
   await assertOnFirstScreen(page, tile(page, 'alone').getByRole('link', { name: 'greeter running' }));
   await page.getByText('This is the only node').waitFor();
   await checkAll(page, 'overview-alone');
@@ -52,12 +52,12 @@ test('one machine shows its services, and that all is well, also on the first sc
 
 test('without the list of problems, nothing is called well', async () => {
   const page = await open('');
-  await page.getByText('All is well').waitFor();
+  await page.getByText('The cluster is healthy').waitFor();
   await page.route('**/cluster/problems', (route) => route.fulfill({ status: 503, json: { title: 'Unavailable', status: 503 } }));
   await page.reload();
   await page.getByText('The state is not known').waitFor();
   await tile(page, 'alone').getByRole('link', { name: 'greeter unknown' }).waitFor();
-  assert.equal(await page.getByText('All is well').count(), 0);
+  assert.equal(await page.getByText('The cluster is healthy').count(), 0);
   await page.context().close();
 });
 

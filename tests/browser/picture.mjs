@@ -4,7 +4,7 @@ import { chromium } from 'playwright-core';
 const [url, folder] = process.argv.slice(2);
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--no-sandbox'] });
 for (const colorScheme of ['light', 'dark']) {
-  const page = await browser.newPage({ colorScheme, locale: 'en-GB', viewport: { width: 1280, height: 940 } });
+  const page = await browser.newPage({ colorScheme, locale: 'en-GB', viewport: { width: 1280, height: 900 } });
   await page.goto(`${url}/ui/`);
   await page.getByText(/unhealthy/).first().waitFor();
   await page.waitForTimeout(30_000); // so that the chart has a line

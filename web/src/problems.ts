@@ -5,7 +5,7 @@ import { get, getAll, type Schemas } from './api.ts';
 import { factsPath, factText, listOf, type MachineFacts } from './facts.ts';
 import { failures } from './failures.ts';
 import { events, forgetAtLogout, nodes, poll } from './live.ts';
-import { isOff, type Service } from './model.ts';
+import { isOff } from './model.ts';
 import { groupProblems, type ProblemGroup } from './problem_groups.ts';
 import { link } from './route.ts';
 import { texts } from './texts.ts';
@@ -162,11 +162,6 @@ export function concerns({ scope, nodes: where }: Reported, { node, service, run
   if (!node) return Boolean(scope.receiver);
   const isOnlyReporter = !scope.machine && (scope.service ?? scope.runbook ?? scope.receiver);
   return scope.hub === node || (where.includes(node) && !isOnlyReporter);
-}
-
-/** Its status, unless it runs but has a problem. */
-export function serviceState({ name, status }: Service): string {
-  return status === 'running' && reported.value?.some((row) => row.severity === 'problem' && row.scope.service === name) ? 'degraded' : status;
 }
 
 const servicesByMachine = computed(() => new Map(nodes.value?.map((node) => [node.node_id, node.services])));

@@ -40,33 +40,35 @@ export function Overview() {
           <Troubles />
           <OwnRules rules={ownRules.value} />
         </div>
-        <MachineMap copies={copies} />
+        <div class="picture">
+          <MachineMap copies={copies} />
+          <section class="traffic">
+            <h2>{t('traffic')}</h2>
+            <TrafficChart
+              label={`${t('rate')}, ${t('errors')}, ${t('latency')}`}
+              seconds={120}
+              lines={[
+                { label: t('rate'), unit: '1/s', colour: '#2f6feb' },
+                { label: t('errors'), unit: '1/s', colour: '#cf222e' },
+                { label: t('latency'), unit: 'ms', colour: '#bc6c00' },
+              ]}
+            />
+          </section>
+        </div>
         <ServiceList totals={totals} copies={copies} />
-        <section class="traffic">
-          <h2>{t('traffic')}</h2>
-          <TrafficChart
-            label={`${t('rate')}, ${t('errors')}, ${t('latency')}`}
-            seconds={120}
-            lines={[
-              { label: t('rate'), unit: '1/s', colour: '#2f6feb' },
-              { label: t('errors'), unit: '1/s', colour: '#cf222e' },
-              { label: t('latency'), unit: 'ms', colour: '#bc6c00' },
-            ]}
-          />
+        <section class="changes">
+          <h2>{t('events')}</h2>
+          {events.value.length === 0 && <p class="mute">{t('quiet')}</p>}
+          <ol class="events">
+            {events.value.slice(-20).reverse().map((event) => (
+              <li key={`${event.timestamp}${event.service ?? ''}`}>
+                <time dateTime={event.timestamp}>{clockOrDate(event.timestamp)}</time> <a href={link(['nodes', event.node_id])}>{event.node_id}</a>{' '}
+                {event.service && <b>{event.service}</b>} {event.change}
+              </li>
+            ))}
+          </ol>
         </section>
       </div>
-      <section>
-        <h2>{t('events')}</h2>
-        {events.value.length === 0 && <p class="mute">{t('quiet')}</p>}
-        <ol class="events">
-          {events.value.slice(-20).reverse().map((event) => (
-            <li key={`${event.timestamp}${event.service ?? ''}`}>
-              <time dateTime={event.timestamp}>{clockOrDate(event.timestamp)}</time> <a href={link(['nodes', event.node_id])}>{event.node_id}</a>{' '}
-              {event.service && <b>{event.service}</b>} {event.change}
-            </li>
-          ))}
-        </ol>
-      </section>
     </>
   );
 }

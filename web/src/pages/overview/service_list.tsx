@@ -22,7 +22,7 @@ const t = texts({
 });
 
 const shownServices = 10; // and all that need attention
-const mostSegments = 12; // with more copies, a bar has one segment for each state
+const mostSegments = 7; // with more copies, a bar has one segment for each state
 
 /** All services. Their totals are read again with the list of problems, so that both describe the same moment. */
 export function useServiceTotals() {

@@ -1,4 +1,4 @@
-// The first thing on the overview: whether all is well, and the cluster's main figures.
+// The first thing on the overview: whether the cluster is healthy, and the cluster's main figures.
 import { CircleCheck, CircleDashed, CircleQuestionMark, type IconNode, OctagonAlert, TriangleAlert } from 'lucide';
 
 import { figureOf } from '../../figures.ts';
@@ -13,7 +13,7 @@ import { duration } from '../../units.ts';
 
 const t = texts({
   en: {
-    well: 'All is well', none: 'No problems detected.', checking: 'Checking the cluster …', unknown: 'The state is not known', lost: 'This page has lost its connection.', unread: 'A part of it could not be read.',
+    well: 'The cluster is healthy', none: 'No problems detected.', checking: 'Checking the cluster …', unknown: 'The state is not known', lost: 'This page has lost its connection.', unread: 'A part of it could not be read.',
     unconfirmed: 'Not confirmed yet', problems: { one: '{n} problem needs attention', other: '{n} problems need attention' }, warnings: { one: '{n} warning', other: '{n} warnings' },
     also: { one: 'There is also {n} warning.', other: 'There are also {n} warnings.' }, working: 'Nothing has failed.',
     nodes: 'Live nodes', services: 'Running services', calls: 'Calls per second', slow: '95th percentile', median: 'median {time}', of: 'of {n}',
