@@ -113,7 +113,8 @@ function Viewer() {
     setLines((before) => [...more.logs, ...before].slice(0, mostLines));
   };
   const onScroll = () => {
-    const { scrollTop, scrollHeight, clientHeight } = view.current!;
+    if (!view.current) return; // the event has arrived after the page was left
+    const { scrollTop, scrollHeight, clientHeight } = view.current;
     if (scrollTop + clientHeight > scrollHeight - 30) setFollowing(true);
     else if (scrollTop < top.current) setFollowing(false);
     top.current = scrollTop;
