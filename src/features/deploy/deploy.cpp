@@ -299,10 +299,8 @@ class DeployFeature final : public Feature {
     drainer_.continue_drain();
     unhealthy_restarts_.tick();
     stateful_starts_.tick();
-    if (!has_changed) {  // otherwise `table_changed` has just applied the table
-      local_.keep();
-      rollouts_.tick();
-    }
+    local_.keep();
+    if (!has_changed) rollouts_.tick();  // otherwise `table_changed` has just followed them
     running_packages_.tick(table_.snapshot());
     data_ledger_.tick();
     releases_.keep();
@@ -339,7 +337,7 @@ class DeployFeature final : public Feature {
       announce_rollout(node_, before.find(deployment.service), deployment);
     }
     data_.watch(table_.snapshot());
-    local_.keep();
+    local_.keep_changed(before);
     releases_.keep();
     drainer_.continue_drain();
     rollouts_.follow_closely();

@@ -1,5 +1,7 @@
 #include "deploy/machine/local_services.hpp"
 
+#include <ranges>
+
 #include "deploy/changes/owner_checks.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_loader.hpp"
@@ -18,6 +20,21 @@ bool lacks_deployed_version(const Deployment& deployment, const ServiceReport& r
 }  // namespace
 
 void LocalServices::keep() {
+  keep_if([](const Deployment&) { return true; });
+}
+
+void LocalServices::keep_changed(const DeploymentTable& before) {
+  const auto is_at_rest = [](const Deployment& each) {
+    return !each.is_rolling() && !each.rollout.is_on_trial && !each.copies && each.stateful_packages.empty();
+  };
+  keep_if([&](const Deployment& now) {
+    const Deployment* const old = before.find(now.service);
+    return old == nullptr || !is_at_rest(*old) || !is_at_rest(now) || old->at != now.at ||
+           old->package != now.package;
+  });
+}
+
+void LocalServices::keep_if(const std::function<bool(const Deployment&)>& is_due) {
   if (const auto& rows = table_.snapshot().deployments; rows.empty() && rows.skipped.empty()) return;
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const self = view->find(node_.facts.node_id);
@@ -25,7 +42,7 @@ void LocalServices::keep() {
   const NodeRow row = node_.view.row_of(*self);
   const NodeRows neighbours = fleet_.neighbours_of(*self);
   std::vector<ServiceKeeper::Order> orders;
-  for (const Deployment& deployment : table_.snapshot().deployments)
+  for (const Deployment& deployment : table_.snapshot().deployments | std::views::filter(is_due))
     orders.push_back({.service = deployment.service,
                       .wanted = confined(deployment, wanted_on(deployment, row, neighbours)),
                       .may_replace = deployment.may_replace(node_.facts.node_id),

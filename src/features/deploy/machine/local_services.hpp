@@ -5,6 +5,7 @@
 // Lifetime: the constructor's arguments outlive it.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -20,12 +21,15 @@ class LocalServices {
                 ServiceKeeper& keeper)
       : node_(node), table_(table), fleet_(fleet), keeper_(keeper) {}
 
-  /// Call it once a second, and after each change of the table.
+  /// Call it once a second.
   void keep();
+  /// Call it in between, after a change of the table. It leaves out the services in which no rollout or placement can have changed.
+  void keep_changed(const DeploymentTable& before);
   /// Adds the copies on this node that cannot reach their store, or whose files were edited.
   void add_problems(std::vector<FeatureProblem>& all) const;
 
  private:
+  void keep_if(const std::function<bool(const Deployment&)>& is_due);
   /// An owner's version is not installed until it is certain to get its own account.
   [[nodiscard]] Wanted confined(const Deployment& deployment, Wanted wanted);
   void end_disabling(const Deployment& deployment, const Wanted& wanted);

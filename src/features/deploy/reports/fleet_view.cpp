@@ -39,7 +39,10 @@ void FleetView::cluster_changed(const ClusterView& view) {
   reports_.forget_except([&](std::string_view id) { return view.find(id) != nullptr; });
 }
 
-FleetNodes FleetView::nodes(const ServiceReport* own) const {
+FleetNodes FleetView::nodes(const ServiceReport* own) const { return nodes_reporting(std::nullopt, own); }
+
+FleetNodes FleetView::nodes_reporting(const std::optional<std::string>& only,
+                                      const ServiceReport* own) const {
   const ClusterViewPtr view = node_.peers.members();
   const NodeRows rows = node_.view.known_nodes();
   const bool has_relays = !node_.leadership.other_coordinators().empty();
@@ -53,7 +56,7 @@ FleetNodes FleetView::nodes(const ServiceReport* own) const {
       node.drain = own_drain_();
       node.problem = table_.unstored_problem();
       node.stale_proxies = node_.services.program_listings().stale_proxies();
-      for (const std::string& service : table_.snapshot().services())
+      for (const std::string& service : only ? std::vector{*only} : table_.snapshot().services())
         node.reports[service] = keeper_.report(service);
       if (own != nullptr) node.reports[own->service] = *own;
     } else if (member != nullptr && member->tag("inst").empty() && !row.in_inventory) {
@@ -63,7 +66,10 @@ FleetNodes FleetView::nodes(const ServiceReport* own) const {
       node.is_unsuitable = known->is_unsuitable;
       node.problem = known->problem;
       node.stale_proxies = known->stale_proxies;
-      node.reports = known->services;
+      if (!only)
+        node.reports = known->services;
+      else if (const auto report = known->services.find(*only); report != known->services.end())
+        node.reports.insert(*report);
       node.heard_at = known->at;
       node.drain = known->drain;
       // Another coordinator may reach a node that this one takes for dead.

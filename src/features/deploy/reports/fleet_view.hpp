@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,6 +36,8 @@ class FleetView {
 
   /// All machines with their last reports. `own` takes the place of this node's report about that service.
   [[nodiscard]] FleetNodes nodes(const ServiceReport* own = nullptr) const;
+  /// The same with the reports about one service, so that the cost does not grow with the number of deployments.
+  [[nodiscard]] FleetNodes nodes_for(const std::string& service) const { return nodes_reporting({service}); }
   /// Null if the node has not reported.
   [[nodiscard]] const NodeReports::Report* last_report(std::string_view node) const {
     return reports_.find(node);
@@ -57,6 +60,9 @@ class FleetView {
   [[nodiscard]] bool lacks_accounts(const std::string& id) const;
 
  private:
+  [[nodiscard]] FleetNodes nodes_reporting(const std::optional<std::string>& only,
+                                           const ServiceReport* own = nullptr) const;
+
   DeployContext& node_;
   DeploymentStore& table_;
   const ServiceKeeper& keeper_;

@@ -47,7 +47,7 @@ void RolloutRunner::follow_closely() {
   is_following_ = true;
   node_.loop.post_at(node_.clock.now() + close_interval, [this, alive = std::weak_ptr(alive_)] {
     if (alive.expired() || node_.is_stopping) return;
-    if (!table_.refresh()) local_.keep();
+    if (!table_.refresh()) local_.keep_changed(table_.snapshot());
     if (table_.stalled().empty()) run_rollouts({});
     is_following_ = false;
     follow_closely();

@@ -34,7 +34,7 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
   for (Deployment deployment : table_.snapshot().deployments) {
     if (deployment.package.empty() && !deployment.is_rolling()) continue;
     std::vector<std::string> absent;
-    if (deployment.is_stateful()) absent = absent_holders(deployment, fleet_.nodes());
+    if (deployment.is_stateful()) absent = absent_holders(deployment, fleet_.nodes_for(deployment.service));
     deployment.select = indexed_selector(std::move(deployment.select));
     Array placed, canaries;
     for (const NodeRow& node : nodes)
@@ -79,7 +79,7 @@ void DeploymentReader::read_known(const std::string& service, Done done) {
       return done(fail(readable.error()));
     const Deployment* const deployment = table_.snapshot().find(service);
     if (deployment == nullptr) return done(fail(no_deployment(service)));
-    DeploymentPage page = deployment_page(*deployment, fleet_.nodes(), table_.stalled());
+    DeploymentPage page = deployment_page(*deployment, fleet_.nodes_for(service), table_.stalled());
     add_recent_deployments(deployment, page);
     done(std::move(page));
   };
