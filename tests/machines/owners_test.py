@@ -191,7 +191,8 @@ class Owners(MachinesTest):
         for process in work:
             self.addCleanup(process.wait)
             self.addCleanup(process.kill)
-        wait_for("both", lambda: self.web.succeeds(f"test -s {pid}") and self.ctl.succeeds("grep -q 'says v1' /tmp/log"))
+        wait_for("the command", lambda: self.web.succeeds(f"test -s {pid}"))
+        wait_for("the log", lambda: self.ctl.succeeds("grep -q 'says v1' /tmp/log"))
         self.ctl.run(f"p2p_admin allow rm {rule} --yes")
         wait_for("their end", lambda: all(process.poll() is not None for process in work))
         wait_for("the command's end", lambda: not self.web.succeeds(f"test -e /proc/$(cat {pid})"))

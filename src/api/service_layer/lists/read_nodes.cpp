@@ -47,10 +47,10 @@ void read_nodes(const Peers& peers, BroadcastOrigin origin, std::string_view met
       [accounts, done = std::move(done)] { done(std::move(*accounts)); });
 }
 
-Result<void> admit_reader(const ApiContext& api, const Request& request, std::string_view method,
-                          const Value& params, NodeFilter& nodes) {
+Result<CallerPtr> admit_reader(const ApiContext& api, const Request& request, std::string_view method,
+                               const Value& params, NodeFilter& nodes) {
   const Role needed = request.route->policy.min_role;
-  if (covers(request.caller->role, needed)) return {};
+  if (covers(request.caller->role, needed)) return request.caller;
   const auto admit = [&](const Rights::Nodes& ids) {
     return api.runner.rights().admit_call(request.caller, {"system", method}, params, needed, ids);
   };
@@ -63,8 +63,7 @@ Result<void> admit_reader(const ApiContext& api, const Request& request, std::st
       nodes.narrow_to(ids);
     }
   }
-  const Result<CallerPtr> admitted = admit(ids);
-  return admitted ? Result<void>() : fail(admitted.error());
+  return admit(ids);
 }
 
 }  // namespace p2p

@@ -39,8 +39,8 @@ void read_nodes(const Peers& peers, BroadcastOrigin origin, std::string_view met
 [[nodiscard]] BroadcastOrigin cluster_read_origin(const Request& request, std::string_view method);
 
 /// For a route that rules open to lower roles: forbidden unless the caller may call `method` of `system` on all of `nodes`. An empty
-/// filter becomes the machines that the caller's rules select. Each node checks again.
-[[nodiscard]] Result<void> admit_reader(const ApiContext& api, const Request& request,
-                                        std::string_view method, const Value& params, NodeFilter& nodes);
+/// filter becomes the machines that the caller's rules select. Each node checks again. A stream must use the returned caller, so that it ends with those rules.
+[[nodiscard]] Result<CallerPtr> admit_reader(const ApiContext& api, const Request& request,
+                                             std::string_view method, const Value& params, NodeFilter& nodes);
 
 }  // namespace p2p

@@ -409,7 +409,10 @@ class AccessModel {
   void add_rule() {
     const AccessTablePtr before = coordinator().table();
     const User* const user = before->find_user(below(2) == 0 ? any_user() : any_sso_row());
-    const Rule rule{.action = below(2) == 0 ? "own:shop" : "review", .nodes = {"*"}};
+    const Rule rule{.action = below(2) == 0 ? "own:shop" : "review",
+                    .nodes = {"*"},
+                    .created = coordinator().clock.wall(),
+                    .created_by = "root"};
     if (user == nullptr || std::ranges::count(user->rules, rule.action, &Rule::action) > 0) return;
     tell(fmt::format("allow {} {}", user->name, rule.action));
     EXPECT_TRUE(cluster_.run([&](AccessControl& control, auto done) { control.add_rule(*user, rule, done); }))

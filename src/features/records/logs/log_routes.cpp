@@ -169,12 +169,13 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
   Result<NodeFilter> nodes =
       NodeFilter::read(*query, query->all("status"), NodeFilter::ServiceParameter::filters_rows);
   if (!nodes) return respond_error(api, request, exchange, nodes.error());
-  if (auto admitted = admit_reader(api, request, "read_log", filters_of(*query, *log_query), *nodes);
-      !admitted)
-    return respond_error(api, request, exchange, admitted.error());
+  const Result<CallerPtr> by = admit_reader(api, request, "read_log", filters_of(*query, *log_query), *nodes);
+  if (!by) return respond_error(api, request, exchange, by.error());
+  Request admitted = request;
+  admitted.caller = *by;
   if (log_query->follow)
     return follow_cluster_log(
-        api, request, exchange,
+        api, admitted, exchange,
         {.filters = filters_of(*query, *log_query), .tail = log_query->tail, .nodes = *nodes});
   ClusterPage page{.name = "logs",
                    .method = "read_log",
@@ -187,7 +188,7 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
   if (!log_query->services.empty()) page.timeout = service_log_timeout;
   page.fields = log_query->fields;
   page.reversed = !log_query->newest_first;
-  respond_cluster_page(api, request, exchange, *nodes, std::move(page));
+  respond_cluster_page(api, admitted, exchange, *nodes, std::move(page));
 }
 
 }  // namespace

@@ -269,11 +269,18 @@ Result<int> follow_one(const Invocation& args, CliContext& cli, P2PClient& clien
   return follow_logs(args, cli, **session, "/logs");
 }
 
+/// A deployed service may be starting, or have failed everywhere, and its log matters most then.
+Result<void> find_logging_service(P2PClient& client, const std::string& service) {
+  Result<void> found = find_service(client, service);
+  if (!found && client.get("/deployments/" + percent_encoded(service))) return {};
+  return found;
+}
+
 /// `service`: must exist; empty: any.
 Result<int> follow(const Invocation& args, CliContext& cli, NodeSession& session,
                    const std::string& service) {
   if (!service.empty())
-    if (auto found = find_service(session.client(), service); !found) return fail(found.error());
+    if (auto found = find_logging_service(session.client(), service); !found) return fail(found.error());
   session.cancel_without_reader(cli.terminal);
   print_log_heading(cli);
   Result<int> ended = follow_logs(args, cli, session, "/cluster/logs");
@@ -317,7 +324,7 @@ Result<int> show_logs(const Invocation& given, CliContext& cli) {
                                      ? "use --tail N or --since to see more"
                                      : "filter with --node, --level or --grep to see older ones"));
   if (is_name && logs->lines.empty())  // the log may have lines of a removed service
-    if (auto found = find_service(client, service); !found) return fail(found.error());
+    if (auto found = find_logging_service(client, service); !found) return fail(found.error());
   const int code = logs->is_complete ? 0 : exit_partial;
   if (cli.output != OutputFormat::json && cli.output != OutputFormat::yaml) {
     print_log_heading(cli);
