@@ -5,7 +5,7 @@ import { path, type Schemas } from '../api.ts';
 import { type Reported, reported } from '../problems.ts';
 import { commandService, dismissRun, type Done, muteNodes, repairTitle, resumeNodes, retryRun, rollBack } from '../repairs.tsx';
 import { link } from '../route.ts';
-import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
+import { allowedMachines, mayByRoleOrRule, mayOn } from '../rules.ts';
 import { may } from '../session.ts';
 import { texts } from '../texts.ts';
 import { ActButton } from './allowed.tsx';
@@ -42,13 +42,14 @@ export function ProblemActions({ row, nodes, done }: { row: Reported; nodes: str
   const unmuted = nodes.filter((node) => !row.muted?.[node]);
   const mutable = allowedMachines('admin', 'mute');
   const toMute = unmuted.filter((node) => mutable?.has(node) ?? true);
+  const ownsCopies = nodes.every((node) => mayOn(node, 'operator', `own:${service}`)) && mayByRoleOrRule('operator', `own:${service}`);
   const unread = deployments.error ?? book.error;
   const plan = (planning: Promise<void>) => void planning.then(() => setRefusal(null), setRefusal);
 
   const button = (action: string) => {
     switch (action) {
-      case 'reload': return <ActButton needs="operator" onClick={() => commandService(action, service, nodes, done)}>{t(nodes.length > 1 ? 'copies' : 'copy')}</ActButton>;
-      case 'enable': return <ActButton needs="operator" onClick={() => commandService(action, service, nodes, done)}>{repairTitle(action)}</ActButton>;
+      case 'reload': return <ActButton needs="operator" byRule={ownsCopies} onClick={() => commandService(action, service, nodes, done)}>{t(nodes.length > 1 ? 'copies' : 'copy')}</ActButton>;
+      case 'enable': return <ActButton needs="operator" byRule={ownsCopies} onClick={() => commandService(action, service, nodes, done)}>{repairTitle(action)}</ActButton>;
       case 'resume': return <ActButton needs="operator" onClick={() => resumeNodes(nodes, done)}>{repairTitle(action)}</ActButton>;
       case 'rollback':
         return deployment?.can_roll_back && <ActButton needs="admin" byRule={mayByRoleOrRule('admin', `deploy:${service}`)} onClick={() => plan(rollBack(deployment, done))}>{repairTitle(action)}</ActButton>;
