@@ -63,7 +63,8 @@ void VariableSetter::tick() {
   const Host* const writer = world_.writer();
   if (writer == nullptr || page_.is_awaited() || world_.now() < change_->next_look) return;
   change_->next_look = world_.now() + 2s;
-  writer->vars().show(change_->id, page_.from(writer->node.machine));
+  writer->vars().show(change_->id, std::make_shared<const Caller>(administrator()),
+                      page_.from(writer->node.machine));
 }
 
 void VariableSetter::take(Change& change, const Result<VarChangePage>& page) {
