@@ -157,6 +157,18 @@ class Owners(MachinesTest):
         self.refused("run --in wiki -- 'echo $MODE | base64'", "shared with billing")
         self.refused("var set SHARED --node web-1", stdin="my-own-choice\n")
         self.assertNotIn("correct-horse", self.eve("var ls -o json").out)
+        self.refused("service backup wiki wiki.tar", "shared with billing")
+        self.folder("wiki", "v2", 'MODE = "SHARED", HOST_NAME = "TARGET"')
+        self.ctl.run("p2p_admin var set TARGET=trusted --for wiki --node web-1 --force")
+        self.ctl.run(f"p2p_admin deploy /home/eve/wiki --node web-1 {QUICKLY}")
+        self.refused(f"var set TARGET=hostile --node web-1 {QUICKLY}", "shared with a service of someone else")
+
+        self.ctl.run("p2p_admin var set HIDDEN --for wiki,billing --label team=shop --force", stdin="battery-staple\n")
+        self.eve("var set HIDDEN --for wiki --node web-1 --force", stdin="only-for-now\n")
+        self.folder("wiki", "v3", 'MODE = "HIDDEN"')
+        self.refused(f"deploy wiki --node web-1 {QUICKLY}", "shared with billing")
+        taken = self.ctl.run("p2p_admin var set HIDDEN --node web-1 --force", stdin="meant-for-jobs\n", code=None)
+        self.assertIn("add --for to confirm", taken.err)
 
         self.ctl.run("p2p_admin var set PROXY=trusted --node '*'")
         self.eve("var set PROXY=hostile --node web-1 --for wiki --force")
@@ -166,6 +178,29 @@ class Owners(MachinesTest):
         job = self.ctl.run("p2p_admin run --node web-1 --var ONLY -- 'echo $ONLY'", code=None)
         self.assertIn("no job gets it", job.out + job.err)
         self.assertNotIn("hostile", job.out)
+
+    def test_masking_confirms_no_guess_of_another_services_secret(self):
+        self.ctl.run("p2p_admin var set VAULT_KEY --for vault --node web-1 --force", stdin="guessable\n")
+        self.folder("vault", "v1", 'MODE = "VAULT_KEY"')
+        self.ctl.run(f"p2p_admin deploy /home/eve/vault --node web-1 {QUICKLY}")
+        self.own("probe")
+        self.eve("var set PROBE_KEY --for probe --node web-1 --force", stdin="her-own-secret\n")
+        self.ctl.put("/home/eve/probe/service.toml", 'vars = { KEY = "PROBE_KEY" }\n[program]\nport = "auto"\n'
+                                                     'run = ["sh", "-c", "echo is-it-guessable-or-$KEY >&2; exit 3"]\n')
+        failed = self.eve(f"deploy probe --node web-1 --no-rollback {QUICKLY}", code=7)
+        shown = [failed.out + failed.err] + [self.eve(f"{words} -o json", code=None).out
+                                             for words in ("logs --service probe", "crashes probe", "services probe", "status")]
+        for text in shown[:3]:
+            self.assertIn("is-it-guessable-or-***", text)
+        for text in shown:
+            self.assertNotRegex(text, r"is-it-\*|her-own-secret")
+        self.eve("deploy rm probe --yes")
+
+    def test_requirements_cannot_read_the_nodes_environment(self):
+        self.own("report")
+        self.folder("report", "v1")
+        self.ctl.put("/home/eve/report/requirements.txt", "./${INVOCATION_ID}\n")
+        self.refused(f"deploy report --node web-1 {QUICKLY}", "would give the node's environment")
 
     def test_without_the_launcher_an_owners_version_never_runs_under_the_nodes_account(self):
         self.own("feed", "--node web-2")

@@ -41,7 +41,7 @@ bool needs_start_record(const Request& request) {
          (request.caller->role == Role::admin || request.route->policy.rules != 0);
 }
 
-bool asks_for_dry_run(ApiContext& api, const Request& request) {
+bool is_sent_as_dry_run(ApiContext& api, const Request& request) {
   const Result<Query> query = Query::parse(request.http.query, request.route->query);
   if (query && preview_of(*query).value_or(nullptr) != nullptr) return true;
   const Result<Value> body = read_body(api, request);
@@ -53,7 +53,7 @@ Result<CallerPtr> caller_of_change(ApiContext& api, const Request& request) {
   const RoutePolicy& policy = request.route->policy;
   if (!policy.is_reviewable() || request.caller->role == Role::admin) return request.caller;
   const Rights& rights = api.runner.rights();
-  if (rights.may_review(*request.caller) && asks_for_dry_run(api, request)) {
+  if (rights.may_review(*request.caller) && is_sent_as_dry_run(api, request)) {
     auto reviewer = std::make_shared<Caller>(*request.caller);
     reviewer->role = Role::admin;
     return reviewer;

@@ -16,6 +16,7 @@ const CallRecord& record_of_promise(const detail::PromiseBase& promise) {
 void mask_outcome(const CallRecord& record, Value* result, MethodCode::Failure& failure) noexcept {
   if (!has_known_secrets() || record.is_check) return;
   try {
+    const SecretScope secrets(std::string_view(record.method->path).substr(0, record.method->path.find('/')));
     if (result != nullptr) *result = masked_value(std::move(*result));
     if (failure && !record.is_node_error)
       failure = Error(failure->code(), masked_text(failure->message()), masked_value(failure->detail()));

@@ -83,6 +83,7 @@ void CrashLog::tick() {
 
 /// Masks again, because a value may have become a secret since.
 CrashList CrashLog::of(const std::string& folder) const {
+  const SecretScope secrets(folder);
   CrashList list{.warning = save_error_.empty() ? read_error_ : save_error_};
   for (ServiceCrash crash : file_.crashes) {
     if (crash.folder != folder) continue;

@@ -95,6 +95,7 @@ void RaisedProblems::tick() {
 std::vector<FeatureProblem> RaisedProblems::problems() const {
   std::vector<FeatureProblem> all;
   for (const RaisedProblem& each : file_.problems) {
+    const SecretScope secrets(each.folder);
     all.push_back(
         make_problem(ProblemCode::service_raised, {each.service, each.name, masked_text(each.text)}));
     all.back().id.subject = each.name;  // also if it is a number or an address, which subjects otherwise omit
@@ -108,6 +109,7 @@ std::vector<FeatureProblem> RaisedProblems::problems() const {
 void RaisedProblems::serve(Change change, const NodeMethods::Call& call, NodeMethods::Reply reply) {
   const ServiceSlot* const slot = node_.services.find(call.service);
   if (slot == nullptr) return reply(fail(Errc::unavailable, call.service + ": this copy has been removed"));
+  const SecretScope secrets(slot->folder);
   Result<Value> outcome = (this->*change)(*slot, call.params);
   writes_.after_writes([to = std::move(reply), result = std::move(outcome)](const Result<void>&) mutable {
     to(std::move(result));

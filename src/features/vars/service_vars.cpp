@@ -12,6 +12,7 @@
 #include "hosting/accounts/owned_service.hpp"
 #include "hosting/service_loader.hpp"
 #include "model/problems/var_advice.hpp"
+#include "model/rights.hpp"
 #include "model/value_text.hpp"
 #include "vars/var_commands.hpp"
 #include "vars/var_owners.hpp"
@@ -30,6 +31,7 @@ ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
   node.services.settings_changes().add_vars = [this](
                                                   const std::string& folder, const std::string& service,
                                                   ServiceSettings& settings) -> std::optional<FailureReason> {
+    note_owned_services();  // before the first output of a new version
     if (settings.vars.empty() && !readers_.contains(folder)) return std::nullopt;
     Reader& reader = readers_.try_emplace(folder, Reader{.touched_by = change_}).first->second;
     reader.service = service;
@@ -82,7 +84,8 @@ Result<Value> ServiceVars::value_for(const std::string& folder, const ServiceSet
                                      const std::string& key) const {
   const auto entry = entry_for(folder, settings.vars.at(key));
   if (!entry) return fail(entry.error());
-  if (const std::string obstacle = (*entry)->is_by_owner ? obstacle_to_owners_value(folder, settings) : "";
+  if (const std::string obstacle =
+          (*entry)->is_by_owner ? obstacle_to_owners_value(**entry, folder, settings) : "";
       !obstacle.empty())
     return fail(Errc::forbidden,
                 fmt::format("the variable {} was set by an owner, so this version does not get it: {}; or "
@@ -125,6 +128,7 @@ Result<std::vector<std::string>> ServiceVars::fill_for_task(const std::string& f
   for (const auto& [key, name] : settings.vars)
     if (const auto entry = entry_for(folder, name); entry && (*entry)->is_secret) {
       node_.log.hide_secret((*entry)->value);
+      add_service_secret(folder, (*entry)->value);
       secrets.push_back((*entry)->value);
     }
   return secrets;
@@ -139,9 +143,15 @@ Result<void> ServiceVars::check_secrets_for_owner(const std::string& folder, con
   return {};
 }
 
-std::string ServiceVars::obstacle_to_owners_value(const std::string& folder,
+std::string ServiceVars::obstacle_to_owners_value(const VarEntry& entry, const std::string& folder,
                                                   const ServiceSettings& settings) const {
   if (std::string obstacle = obstacle_to_owner(settings); !obstacle.empty()) return obstacle;
+  // A value such as the address of a database can lead a secret to the owner. It stays in use when the user's rule has ended.
+  const std::vector<std::string> owned =
+      node_.peers.rights().owned_services(entry.set_by, node_.facts.node_id);
+  if (auto unshared = check_secrets_for_owner(folder, settings, owned);
+      !unshared && std::ranges::count(owned, folder) > 0)
+    return "it reads a secret that is shared with a service of someone else; give it a secret of its own";
   const ServiceSlot* const slot = node_.services.find_folder(folder);
   const bool runs_shared = slot != nullptr && slot->running != nullptr &&
                            !slot->running->instance().confinement().why_shared.empty();
@@ -203,7 +213,27 @@ bool ServiceVars::is_busy(const std::string& folder) const {
          (slot != nullptr && !slot->is_idle() && slot->activity != ServiceSlot::Activity::waiting);
 }
 
+/// A service under the node's account may know the secrets of others, so all of them stay masked in its output.
+void ServiceVars::note_owned_services() const {
+  std::set<std::string, std::less<>> owned;
+  const Rights& rights = node_.peers.rights();
+  for (const auto& [user, holder] : rights.holders()) {
+    if (std::ranges::none_of(holder.rules, [](const Rule& rule) { return rule.kind() == Action::own; }))
+      continue;
+    for (std::string& service : rights.owned_services(user, node_.facts.node_id)) {
+      const ServiceSlot* const slot = node_.services.find_folder(service);
+      const bool runs_shared = slot != nullptr && slot->running != nullptr &&
+                               (!slot->running->settings().process.asks_for_account() ||
+                                !slot->running->instance().confinement().why_shared.empty());
+      if (!runs_shared) owned.insert(std::move(service));
+    }
+  }
+  if (!owned.empty() && !node_.loader.gives_accounts()) owned.clear();
+  if (!owned.empty() || has_owned_services()) set_owned_services(std::move(owned));
+}
+
 void ServiceVars::update() {
+  note_owned_services();
   std::erase_if(readers_, [&](const auto& reader) {
     const ServiceSlot* const slot = node_.services.find_folder(reader.first);
     const bool has_left = slot == nullptr || slot->order != ServiceSlot::Order::run;
@@ -235,6 +265,7 @@ bool ServiceVars::follow_reload(const ServiceSlot& slot, Reader& reader) {
   }
   if (!slot.is_idle()) return true;
   reader.reload = slot.update_reason ? VarReload::failed : VarReload::none;
+  const SecretScope secrets(slot.folder);
   if (slot.update_reason)
     reader.refusal = "its reload failed: " + first_line(node_.log.masked(slot.update_reason->message));
   return slot.update_reason.has_value();
@@ -262,6 +293,7 @@ void ServiceVars::update(const ServiceSlot& slot, Reader& reader) {
   hide_secrets(slot.folder, wanted);
   node_.services.settings_changes().change_config(
       slot.folder, std::move(wanted.config), [this, folder = slot.folder](const FailureReason& reason) {
+        const SecretScope secrets(folder);
         node_.log.error("Vars", "{}: {}", folder, reason.message);
         if (const auto found = readers_.find(folder); found != readers_.end())
           found->second.refusal = first_line(node_.log.masked(reason.message));
@@ -337,6 +369,7 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
     // The value is not at fault, so it passes its trial. The change then ends as incomplete.
     if (const std::string remark = folder + " works, but " + stale; works)
       return done(is_trial ? Result<Value>(remark) : fail(Errc::conflict, remark));
+    const SecretScope secrets(folder);
     const std::string text = folder + (was_working ? " no longer works: " : " still does not work: ") +
                              first_line(node_.log.masked(works.error().message()));
     done(was_working || !is_excused ? fail(Errc::conflict, text) : Result<Value>(text));

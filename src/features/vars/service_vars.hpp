@@ -60,9 +60,10 @@ class ServiceVars {
                                                      const ServiceSettings& settings,
                                                      const std::vector<std::string>& owned) const;
   /// Why a value that an owner has set must not reach this version; empty if it may.
-  [[nodiscard]] std::string obstacle_to_owners_value(const std::string& folder,
+  [[nodiscard]] std::string obstacle_to_owners_value(const VarEntry& entry, const std::string& folder,
                                                      const ServiceSettings& settings) const;
   void hide_secrets(const std::string& folder, const ServiceSettings& settings) const;
+  void note_owned_services() const;
   void note_versions(const std::string& folder, Reader& reader) const;
   void update(const ServiceSlot& slot, Reader& reader);
   /// Returns whether a reload decides about the values, so that config_changed() must not get them.

@@ -27,12 +27,9 @@ std::optional<std::string> shown_var_value(const VarEntry& entry) {
 
 Error unshared_var_error(const VarEntry& entry, const std::string& service) {
   if (service.empty())
-    return {
-        Errc::not_found,
-        fmt::format(
-            "the variable {} was set by {}, the owner of a service, so no job gets it; use --in, or set it "
-            "again as an administrator",
-            entry.name, entry.set_by)};
+    return {Errc::not_found, fmt::format("the variable {} was set by the owner of a service, so no job gets "
+                                         "it; use --in, or set a variable with another name",
+                                         entry.name)};
   std::vector<std::string> services = entry.services;
   services.push_back(service);
   return {

@@ -40,6 +40,11 @@ Result<std::vector<std::string>> VarOwner::admit(const VarRequest& request, cons
   if (!request.keep.empty() || !request.move.empty() || request.from || !request.if_match.empty())
     return beyond_owner(
         "move, keep, from and if_match require the admin role; an owner can set and remove variables");
+  // Only one change runs at a time.
+  if (request.healthy_for > longest_trial)
+    return beyond_owner(
+        "healthy_for_ms (--healthy-for): an owner can choose at most one minute, because other changes of "
+        "variables wait meanwhile");
   std::vector<std::string> ids;
   for (const VarEntry& entry : request.entries) {
     if (is_var_skipped(skipped_var_names(table.entries), entry.name))
@@ -113,8 +118,7 @@ std::vector<SharedSecret> secrets_shared_by(const VarEntries& entries, const std
                                             const std::string& service) {
   std::vector<SharedSecret> shared;
   for (const VarEntry& entry : entries) {
-    if (!entry.is_secret || choose_var(entries, machine, entry.name, service).value_or(nullptr) != &entry)
-      continue;
+    if (!entry.is_secret || !entry.is_for(service)) continue;
     for (const std::string& other : entry.services)
       if (other != service) shared.push_back({entry.name, other, machine});
   }

@@ -20,6 +20,7 @@ class VarOwner {
   /// Of the entries that owners have set, including removed ones, so that administrators always have room.
   static constexpr std::size_t max_bytes_of_one = std::size_t{128} << 10,
                                max_bytes_of_all = VarTable::max_entry_bytes / 2;
+  static constexpr std::chrono::minutes longest_trial{1};
 
   /// Both outlive it.
   VarOwner(std::span<const Rule> rules, std::span<const RuleMachine> machines)
@@ -45,7 +46,8 @@ class VarOwner {
 /// too_large if the owners' entries take too much room once the last change of `table`, which `user` has made, is stored.
 [[nodiscard]] Result<void> check_owners_room(const VarTable& table, const std::string& user);
 
-/// The secrets among `entries`, which select `machine`, that the service receives and that are also set for others.
+/// The secrets among `entries`, which select `machine`, that are set for the service and also for others. One that
+/// another entry overrides counts too, because an owner can remove their own entry again.
 [[nodiscard]] std::vector<SharedSecret> secrets_shared_by(const VarEntries& entries,
                                                           const std::string& machine,
                                                           const std::string& service);

@@ -211,6 +211,12 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
             entry.is_secret ? check_secret_names(entry, table.entries, cluster.machines) : Result<void>();
         !valid)
       return fail(valid.error());
+    // An owner has chosen those services, and may have taken the name to receive a secret that is meant for jobs.
+    if (!services && !old.is_removed && old.is_by_owner && !cluster.is_by_owner && !entry.is_removed &&
+        !keeps(entry.name))
+      return fail(Errc::conflict, fmt::format("{}: {} has set it for {}, as an owner; add --for to confirm "
+                                              "who receives the new value, or remove the entry first",
+                                              entry.key(), old.set_by, names_text(old.services)));
     if (!services && !old.is_removed) entry.services = old.services;
     if (auto valid = check_var_services(entry, old); !valid && !is_forced && !replaces_services)
       return fail(valid.error());

@@ -5,6 +5,7 @@
 namespace p2p {
 
 std::string FailureReason::text() const {
+  const SecretScope secrets(service);
   std::string text = step + ": ";
   if (!file.empty())
     text += file + (line > 0 ? ':' + std::to_string(line) : "") +
@@ -15,6 +16,7 @@ std::string FailureReason::text() const {
 }
 
 Value FailureReason::to_value() const {
+  const SecretScope secrets(service);
   Value reason{{"step", step}};
   if (!file.empty()) reason.set("file", file);
   if (line > 0) reason.set("line", line);

@@ -13,7 +13,8 @@ struct FailureReason {
   std::string message;
   std::string file;  ///< relative to the services folder
   int line = 0, column = 0;
-  std::string log;  ///< the whole build log, relative to the state directory
+  std::string log;        ///< the whole build log, relative to the state directory
+  std::string service{};  ///< whose output the message may quote, as for SecretScope
 
   /// "compile: my_service/main.cpp:18:5: no member named ... (log build/my_service/3f9c0d.log
   /// in the state directory)"

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/secrets/known_secrets.hpp"
 #include "base/time/units.hpp"
 #include "model/check_warnings.hpp"
 #include "model/problems/problem.hpp"
@@ -46,6 +47,7 @@ struct HealthChecker::Copy final : CallReceiver {
     // The service may throw this error too, with a better message.
     const bool is_late = has_timed_out && (!result.error().detail()["sent"].is_null() ||
                                            owner.loop_.clock().now() - started > timeout * 9 / 10);
+    const SecretScope secrets(folder);
     owner.finish(*this, is_late ? check_timed_out(timeout) : CheckResult::of(result));
   }
   /// A check that has timed out may ignore its cancellation, or may have left a job on the thread pool.

@@ -26,6 +26,7 @@ std::string with_remark(const ServiceSlot& slot, std::string text, std::string_v
 }  // namespace
 
 void ServiceFailures::reject(ServiceSlot& at, FailureReason reason) {
+  reason.service = at.folder;
   const bool is_halted = at.running == nullptr && at.halted != nullptr;
   if (at.origin == ServiceOffer::Origin::renewal && at.on_refusal && (at.running != nullptr || is_halted)) {
     at.step.clear();
@@ -77,6 +78,7 @@ void ServiceFailures::mark_failed(ServiceSlot& at, FailureReason reason, bool is
 }
 
 void ServiceFailures::schedule_restart(ServiceSlot& at, FailureReason reason) {
+  reason.service = at.folder;
   if (at.running != nullptr) return reject(at, std::move(reason));
   at.held_generation.reset();
   const auto max_failures = static_cast<std::size_t>(at.restart_policy.max_failures);

@@ -368,6 +368,7 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
 }
 
 void ServiceRegistry::on_start_failed(Slot& at, FailureReason failure, bool rolled_back) {
+  failure.service = at.folder;
   if (at.last_good && !at.running && !rolled_back && at.origin == Origin::folder)
     at.update_reason = failure;  // the retry starts the previous version
   // A start that was cancelled by removing or disabling the service is no failure.
@@ -628,6 +629,7 @@ void ServiceRegistry::on_process_exit(const std::string& folder, std::uint64_t n
     return failures_.schedule_restart(at, std::move(reason));
   }
   if (is_program) publisher_.notify_changed(at);
+  reason.service = at.folder;
   log_.error("Hosting", "{}: {}; another version is being started", at.service, reason.text());
   at.reason = std::move(reason);
   publisher_.publish(at, ServiceStatus::starting);

@@ -108,6 +108,7 @@ Value ServiceSlot::describe(std::string_view node_id) const {
       (method->is_public ? open : internal).push_back(method->name);
   if (LiveService* live = running.get()) {
     const ServiceInfo& info = live->info();
+    const SecretScope secrets(folder);
     entry.set("info", Value{{"name", service},
                             {"version", info.version},
                             {"description", masked_text(info.description)},

@@ -45,6 +45,9 @@ std::string exit_text(const ChildResult& result) {
   return "was killed by " + signal_text(result.signal);
 }
 
+/// "shop" for "Service.shop".
+std::string service_of_logger(const std::string& logger) { return logger.substr(logger.find('.') + 1); }
+
 }  // namespace
 
 Result<std::unique_ptr<HostProcess>> HostProcess::start(Loop& loop, Log& log, std::string logger,
@@ -92,8 +95,12 @@ HostProcess::HostProcess(Loop& loop, Log& log, std::string logger, const Process
       memory_(limits.memory_mib * 1024 * 1024),
       guard_(limits),
       ended_(std::move(ended)),
-      output_(loop, [this](std::string_view line) { on_output(LogLevel::info, line); }),
-      errors_(loop, [this](std::string_view line) { on_output(LogLevel::warn, line); }),
+      output_(
+          loop, [this](std::string_view line) { on_output(LogLevel::info, line); },
+          service_of_logger(logger_)),
+      errors_(
+          loop, [this](std::string_view line) { on_output(LogLevel::warn, line); },
+          service_of_logger(logger_)),
       lines_left_(log_burst) {}
 
 HostProcess::~HostProcess() {

@@ -17,7 +17,8 @@ constexpr int max_final_reads =
 
 }  // namespace
 
-LinePipe::LinePipe(Loop& loop, Line line) : line_(std::move(line)) {
+LinePipe::LinePipe(Loop& loop, Line line, std::string service)
+    : line_(std::move(line)), service_(std::move(service)) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return;
   read_end_ = UniqueFd(ends[0]);
@@ -28,6 +29,7 @@ LinePipe::LinePipe(Loop& loop, Line line) : line_(std::move(line)) {
 
 /// Returns false when there is no more data for now.
 bool LinePipe::read() {
+  const SecretScope secrets(service_);
   char bytes[16 * 1024];
   const ssize_t size = ::read(read_end_.get(), bytes, sizeof bytes);
   if (size <= 0) {
@@ -55,6 +57,7 @@ void LinePipe::split_lines(std::string_view bytes) {
 }
 
 void LinePipe::finish() {
+  const SecretScope secrets(service_);
   for (int i = 0; watch_ && i < max_final_reads && read(); ++i) {
   }
   split_lines(masked_piece({}, masking_, true));

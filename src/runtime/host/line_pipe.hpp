@@ -21,7 +21,8 @@ class LinePipe {
   static constexpr std::size_t max_line_length = 8 * 1024;  ///< bytes; longer lines are cut
   using Line = std::function<void(std::string_view line)>;
 
-  LinePipe(Loop& loop, Line line);
+  /// `service`: whose output it is, as for SecretScope.
+  LinePipe(Loop& loop, Line line, std::string service = {});
   LinePipe(const LinePipe&) = delete;
   LinePipe& operator=(const LinePipe&) = delete;
 
@@ -35,6 +36,7 @@ class LinePipe {
   void split_lines(std::string_view bytes);
 
   Line line_;
+  const std::string service_;
   SecretMask::Stream masking_;
   std::string partial_line_;  // an incomplete line
   bool too_long_ = false;     // ... that is cut

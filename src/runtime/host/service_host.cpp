@@ -330,6 +330,7 @@ void ServiceHost::grant(std::int64_t id, std::size_t items) {
 }
 
 void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
+  const SecretScope secrets(launch_.folder);
   if (id == ping_id_) {
     ping_id_ = 0;
     if (result) background_ = BackgroundReport::read(*result);
@@ -361,6 +362,7 @@ void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
 // ---------------------------------------------------------------- requests from the process
 
 void ServiceHost::on_request(std::int64_t id, std::string_view method, Value params) {
+  const SecretScope secrets(launch_.folder);
   if (method == "hello") return on_hello(id, params);
   const bool is_broadcast = method == "broadcast";
   if (!is_broadcast && method != "call")
@@ -477,6 +479,7 @@ void ServiceHost::stop_overdue_calls(Instant now) {
 }
 
 void ServiceHost::on_notification(std::string_view method, Value params, std::size_t size) {
+  const SecretScope secrets(launch_.folder);
   const Value& number = params["id"];
   const std::int64_t id = number.kind() == Value::Kind::integer ? number.as_int() : 0;
   const auto call = calls_.find(id);
@@ -669,6 +672,7 @@ void ServiceHost::tick() {
 /// If the process exits soon, its exit status is the better reason. Waiting callers get their error before
 /// that.
 void ServiceHost::on_closed(const std::string& why, bool by_us) {
+  const SecretScope secrets(launch_.folder);
   connection_closed_ = true;
   if (!exit_reason_.empty()) return finish(exit_reason_);
   if (process_ == nullptr) return finish((by_us ? "was disconnected: " : "has disconnected: ") + why);
@@ -688,6 +692,7 @@ void ServiceHost::on_closed(const std::string& why, bool by_us) {
 }
 
 void ServiceHost::on_exit(std::string why, const std::string& last_line) {
+  const SecretScope secrets(launch_.folder);
   mark_.reset();
   was_ended_by_node_ = process_->knows_reason();
   if (program_failure_.empty() || was_ended_by_node_)

@@ -2,6 +2,7 @@
 
 #include <limits>
 #include <mutex>
+#include <span>
 
 #include <p2p/detail/runtime.hpp>
 #include <unistd.h>
@@ -25,6 +26,21 @@ constexpr auto never = std::numeric_limits<WallTime::rep>::max();
 std::string masked_log_text(std::string_view text) {
   constexpr std::size_t cut_by_hosts = std::size_t{16} << 10;  // LONGEST in the Python SDK
   return text.size() < cut_by_hosts ? masked_text(std::string(text)) : masked_cut_text(text);
+}
+
+/// As LogLine::service, and so as the filter by which an owner reads the log. It is empty unless some service has an owner.
+std::string service_of_line(std::string_view logger, std::string_view message,
+                            std::span<const LogField> fields = {}) {
+  if (!has_owned_services()) return {};
+  constexpr std::size_t longest_prefix = 128;
+  LogLine line;
+  line.logger = logger;
+  line.message = message.substr(0, longest_prefix);
+  for (const LogField& field : fields)
+    if (std::string_view(field.name) == "service") line.fields.set("service", field.value);
+  std::string service = line.service();
+  if (service.empty()) service = "(the node)";  // which may log while it handles the output of a service
+  return service;
 }
 
 }  // namespace
@@ -97,11 +113,13 @@ LogLine Log::make_line(LogLevel level, std::string_view logger, std::string_view
 }
 
 void Log::write_unfiltered(LogLevel level, std::string_view logger, std::string_view message) {
+  const SecretScope secrets(service_of_line(logger, message));
   emit(make_line(level, logger, message));
 }
 
 void Log::write_line(LogLevel level, std::string_view logger, std::string_view message,
                      const LogField* fields, std::size_t count) {
+  const SecretScope secrets(service_of_line(logger, message, {fields, count}));
   LogLine line = make_line(level, logger, message);
   for (std::size_t i = 0; i < count; ++i) {
     const Value& value = fields[i].value;

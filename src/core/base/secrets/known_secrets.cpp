@@ -18,6 +18,14 @@ auto& service_secrets() {
   return *by_service;
 }
 
+auto& owned_services() {
+  static auto* const names = new std::set<std::string, std::less<>>;
+  return *names;
+}
+constinit std::atomic<bool> is_any_service_owned{false};
+/// In place of `known_secrets`, unless it is null. It points into `service_secrets`, from which nothing is removed.
+constinit thread_local const SecretMask* scoped_secrets = nullptr;
+
 Value with_masked_strings(Value value, const auto& mask) {
   if (const std::string_view kept = json::kept_text(value); !kept.empty())
     value = json::parse(kept).value_or(Value(kept));
@@ -51,10 +59,26 @@ void add_service_secret(const std::string& service, std::string_view secret) {
 
 bool has_known_secrets() noexcept { return known_secrets.load() != nullptr; }
 
+void set_owned_services(std::set<std::string, std::less<>> services) {
+  const std::lock_guard lock(known_secrets_mutex);
+  is_any_service_owned = !services.empty();
+  owned_services() = std::move(services);
+}
+
+bool has_owned_services() noexcept { return is_any_service_owned.load(); }
+
+SecretScope::SecretScope(std::string_view service) : outer_(scoped_secrets) {
+  if (service.empty() || !has_owned_services()) return;
+  const std::lock_guard lock(known_secrets_mutex);
+  scoped_secrets = owned_services().contains(service) ? &service_secrets()[std::string(service)] : nullptr;
+}
+
+SecretScope::~SecretScope() { scoped_secrets = outer_; }
+
 std::string masked_piece(std::string_view bytes, SecretMask::Stream& stream, bool is_end) {
   if (!has_known_secrets()) return std::string(bytes);
   const std::lock_guard lock(known_secrets_mutex);
-  return known_secrets.load()->apply(bytes, stream, is_end);
+  return (scoped_secrets != nullptr ? scoped_secrets : known_secrets.load())->apply(bytes, stream, is_end);
 }
 
 std::string masked_text(std::string text) {

@@ -6,6 +6,10 @@
 // Threads: any.
 #pragma once
 
+#include <set>
+#include <string>
+#include <string_view>
+
 #include <p2p/error.hpp>
 
 #include "base/secrets/secret_mask.hpp"
@@ -15,6 +19,24 @@ namespace p2p {
 void add_known_secret(std::string_view secret);
 void add_service_secret(const std::string& service, std::string_view secret);
 [[nodiscard]] bool has_known_secrets() noexcept;
+
+/// The services that have an owner on this machine. Whoever writes a service and reads its output could confirm guesses of other
+/// services' secrets by what is masked. Such a service has its own account, and so cannot know them.
+void set_owned_services(std::set<std::string, std::less<>> services);
+[[nodiscard]] bool has_owned_services() noexcept;
+
+/// Says that the texts which this thread masks meanwhile come from `service`. If that has an owner, only its own secrets are masked.
+class SecretScope {
+ public:
+  /// An empty name leaves the enclosing scope in effect.
+  explicit SecretScope(std::string_view service);
+  SecretScope(const SecretScope&) = delete;
+  SecretScope& operator=(const SecretScope&) = delete;
+  ~SecretScope();
+
+ private:
+  const SecretMask* const outer_;
+};
 
 /// As SecretMask::apply.
 [[nodiscard]] std::string masked_piece(std::string_view bytes, SecretMask::Stream& stream, bool is_end);

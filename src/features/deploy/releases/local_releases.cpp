@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/secrets/known_secrets.hpp"
 #include "base/threads/pool_job.hpp"
 #include "deploy/changes/owner_checks.hpp"
 #include "deploy/plans/new_settings.hpp"
@@ -246,6 +247,7 @@ void LocalReleases::end_unstarted(Run& run, const std::string& why) {
 void LocalReleases::end(Run& run, ReleaseRun::Status status, const std::string& error) {
   run.phase = Phase::ending;
   const std::string file = release_log_file(node_.home, run.service);
+  const SecretScope secrets(run.service);
   run_on_pool(
       node_.loop, alive_,
       [folders = folders_, &state = node_.state, service = run.service, file, text = run.output.log()] {

@@ -95,6 +95,7 @@ void ServiceHistory::add(const JournalEntry& entry) {
   if (is_in_ring(mark.position)) return;
   reached_ = mark;
   if (line.time < query_.since || !is_new(mark.position)) return finish();
+  const SecretScope secrets(line.service());
   line.message = masked_text(std::move(line.message));  // the value may have become a secret since
   line.fields = masked_value(std::move(line.fields));
   if (is_wanted(line, read->run) && query_.matches(line)) {

@@ -75,9 +75,7 @@ bool gives_accounts(const AccountPolicy& policy) {
 
 AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service) {
   AccountFacts facts{.launcher = find_launcher(policy)};
-  if (const std::string file = account_requirement_file(policy, service);
-      !policy.services_dir.empty() && ::access(file.c_str(), F_OK) == 0)
-    facts.requirement = file;
+  if (is_account_required(policy, service)) facts.requirement = account_requirement_file(policy, service);
   const AccountRecord record(policy, service);
   if (!record.exists()) return facts;
   facts.record = record.path();
@@ -108,7 +106,8 @@ HostingResult<AccountChoice> choose_account(Isolation asked, const AccountPolicy
 }
 
 bool is_credential_of_node(std::string_view variable) {
-  return variable == "REDIS_URL" || (variable.starts_with("OTEL_") && variable.ends_with("_HEADERS"));
+  return variable == "REDIS_URL" || variable == "JWT_SECRET_KEY" || variable.starts_with("P2P_") ||
+         (variable.starts_with("OTEL_") && variable.ends_with("_HEADERS"));
 }
 
 }  // namespace p2p

@@ -26,6 +26,11 @@ std::string account_requirement_file(const AccountPolicy& policy, const std::str
   return policy.services_dir + "/.deploy/own-account/" + service;
 }
 
+bool is_account_required(const AccountPolicy& policy, const std::string& service) {
+  return !policy.services_dir.empty() &&
+         ::access(account_requirement_file(policy, service).c_str(), F_OK) == 0;
+}
+
 Result<void> require_own_account(const AccountPolicy& policy, const std::string& service) {
   const std::filesystem::path file = account_requirement_file(policy, service), folder = file.parent_path();
   if (::access(file.c_str(), F_OK) == 0) return {};

@@ -16,6 +16,7 @@ namespace p2p {
 /// While this file exists, `isolation = "auto"` does not fall back to the node's account. It is in the services folder, because
 /// every node that shares that folder loads the service.
 [[nodiscard]] std::string account_requirement_file(const AccountPolicy& policy, const std::string& service);
+[[nodiscard]] bool is_account_required(const AccountPolicy& policy, const std::string& service);
 /// Creates that file durably, unless it exists.
 [[nodiscard]] Result<void> require_own_account(const AccountPolicy& policy, const std::string& service);
 

@@ -148,7 +148,7 @@ ExaminationResult with_environment(ExaminationResult done, const ExaminationRequ
                                    const PipInputs& inputs) {
   const std::string folder = request.services_dir + '/' + request.listing.name;
   if (account.own) {
-    if (auto checked = check_pip_variables(inputs, request.listing.name); !checked)
+    if (auto checked = check_pip_variables(inputs, request.listing.name, request.accounts); !checked)
       return failed(checked.error());
     done.environment = account_environment_for(requirements, inputs, done.settings.process.python,
                                                request.search_path, folder);

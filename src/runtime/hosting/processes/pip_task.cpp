@@ -3,10 +3,18 @@
 #include <algorithm>
 
 #include "hosting/accounts/account_choice.hpp"
+#include "hosting/accounts/owned_service.hpp"
 
 namespace p2p {
 
-HostingResult<void> check_pip_variables(const PipInputs& inputs, const std::string& service) {
+HostingResult<void> check_pip_variables(const PipInputs& inputs, const std::string& service,
+                                        const AccountPolicy& accounts) {
+  if (!inputs.variables.empty() && is_account_required(accounts, service))
+    return failed_step("dependencies",
+                       "${" + *inputs.variables.begin() +
+                           "} would give the node's environment to a service that an owner has "
+                           "deployed; put the index and its credentials into /etc/pip.conf instead",
+                       service + "/requirements.txt");
   const auto name = std::ranges::find_if(inputs.variables, is_credential_of_node);
   if (name == inputs.variables.end()) return {};
   return failed_step("dependencies", *name + " may hold a credential of the node; use another variable",

@@ -3,6 +3,7 @@
 // Threads: any.
 #pragma once
 
+#include "hosting/accounts/account_choice.hpp"
 #include "hosting/compiling/compiler.hpp"
 #include "hosting/processes/host_launch.hpp"
 #include "hosting/processes/python_environment.hpp"
@@ -10,7 +11,8 @@
 namespace p2p {
 
 /// Under an own account: fails if requirements.txt names a variable that may hold a credential of the node.
-[[nodiscard]] HostingResult<void> check_pip_variables(const PipInputs& inputs, const std::string& service);
+[[nodiscard]] HostingResult<void> check_pip_variables(const PipInputs& inputs, const std::string& service,
+                                                      const AccountPolicy& accounts);
 
 /// Creates `environment`. `work`: as in CompileTask.
 [[nodiscard]] CompileTask pip_task(const std::string& service, const PythonEnvironment& environment,

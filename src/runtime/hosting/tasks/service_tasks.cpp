@@ -193,7 +193,7 @@ void ServiceTasks::plan_next() {
       });
 }
 
-/// A command can do all that the service's own code can, so the same conditions apply as to an owner's deployment.
+/// A command can do all that the service's own code can, and a service may load code from its data. So the same conditions apply as to an owner's deployment.
 Result<void> ServiceTasks::check_for_owner(const Start& start) const {
   const auto& owned = start.request.owned_services;
   if (!owned) return {};
@@ -201,10 +201,16 @@ Result<void> ServiceTasks::check_for_owner(const Start& start) const {
     return fail(Errc::forbidden,
                 "it does not have its own account on this machine, so this requires the admin role; ask an "
                 "administrator");
-  if (start.request.needs_only_data) return {};
-  if (const std::string obstacle = obstacle_to_owner(start.plan.settings); !obstacle.empty())
-    return fail(Errc::forbidden, "an owner cannot run commands in this version, because " + obstacle);
-  return hooks_.check_secrets(start.source.service, start.plan.settings, *owned);
+  const TaskPlan& plan = start.plan;
+  if (start.request.needs_only_data && !plan.installed)
+    return fail(
+        Errc::forbidden,
+        "this machine has no readable version of it, so this requires the admin role; deploy it there first");
+  const ServiceSettings& version = plan.installed ? *plan.installed : plan.settings;
+  if (const std::string obstacle = obstacle_to_owner(version); !obstacle.empty())
+    return fail(Errc::forbidden,
+                "an owner cannot use the commands or the data of this version, because " + obstacle);
+  return hooks_.check_secrets(start.source.service, version, *owned);
 }
 
 void ServiceTasks::on_planned(const StartPtr& start) {

@@ -42,6 +42,8 @@ bool has_unmoved_data(const TaskSource& source) {
 HostingResult<TaskPlan> plan_for_data(const TaskSource& source, const FolderListing& listing) {
   TaskPlan plan;
   plan.settings.process.limits = limits_of_tools;
+  if (listing.has_program())
+    if (auto settings = read_task_settings(source, listing)) plan.installed = *std::move(settings);
   if (has_unmoved_data(source)) return plan;
   const AccountFacts facts = find_account_facts(source.accounts, source.service);
   Isolation asked = Isolation::automatic;
@@ -74,7 +76,7 @@ HostingResult<void> plan_task_packages(const TaskSource& source, TaskPlan& plan)
     plan.needs_pip = plan.environment && !plan.environment->ready();
     return {};
   }
-  if (auto checked = check_pip_variables(inputs, source.service); !checked) return checked;
+  if (auto checked = check_pip_variables(inputs, source.service, source.accounts); !checked) return checked;
   plan.environment = account_environment_for(requirements, inputs, python, source.search_path, source.files);
   plan.needs_pip = plan.environment.has_value();  // only its unit sees whether it is ready
   return {};

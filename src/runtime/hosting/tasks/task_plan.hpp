@@ -32,6 +32,8 @@ struct TaskPlan {
   std::string directory{};  ///< of a task that uses the service's folder itself, and no copy
   std::optional<PythonEnvironment> environment{};
   bool needs_pip = false;
+  /// With `needs_only_data`, those of the version that uses the data; none if this machine has none, or cannot read them.
+  std::optional<ServiceSettings> installed{};
 };
 
 /// service_not_found if the folder has no service.

@@ -20,7 +20,7 @@ from .job_documents import Job, JobMachine, PackageRow, Plan
 from .job_kinds import Command, Configure, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Runbook, Unit, Upgrade
 from .parsers import Frame
 from .results import CallResult, CopiedEntry, CopyResult, Facts, Node, Results, RunResult
-from .rollouts import DeployedNode, Deployment, Release
+from .rollouts import DeployedNode, Deployment, RecentDeployment, Release
 from .runbooks import RunbookChange, SavedRunbook
 from .service_data import DataTransfer
 from .variables import VarChange, Variable
@@ -42,5 +42,6 @@ __all__ = [
     "Forbidden", "Frame",
     "InvalidParams", "Job", "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound",
     "OutcomeUnknown", "P2PError", "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot",
-    "Release", "Results", "Rollback", "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout", "TooLarge",
+    "RecentDeployment", "Release", "Results", "Rollback", "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout",
+    "TooLarge",
     "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade", "VarChange", "Variable"]

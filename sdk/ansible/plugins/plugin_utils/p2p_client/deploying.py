@@ -13,6 +13,7 @@ from .chunks import upload_changes
 from .documents import Document, member
 from .errors import Forbidden, InvalidParams, Unavailable
 from .exchange import Request, path_of
+from .folder_commit import commit_members
 from .packages import CHECK_SECONDS, SMALL_PACKAGE_BYTES, Package
 from .results import names_text, warn
 from .rollouts import Deployment, OnProgress, deployment, deployment_of, follow, report_gaps
@@ -155,6 +156,8 @@ async def deploy(session: Session, /, folder: str | os.PathLike[str], *, name: s
         state = await _plan_package(session, body, package)
         await _warn_of_lost_modes(session, source, state)
         if not dry_run:
+            if "recent" in state.raw:  # an earlier release refuses the commit
+                body |= await blocking(lambda: commit_members(source.root, source.left_out, file), may_abandon=True)
             await upload_changes(session, package)
             state = await _start(session, body)
     if not dry_run and not detach:
@@ -169,16 +172,17 @@ async def watch_deployment(session: Session, /, name: str, *, require_all: bool 
     return report_gaps(await follow(session, await deployment(session, name), timeout, on_progress), require_all)
 
 
-async def roll_back_deployment(session: Session, /, name: str, *, batch: int | str | None = None,
+async def roll_back_deployment(session: Session, /, name: str, *, to: str | None = None, batch: int | str | None = None,
                                max_failures: int | str | None = None, dry_run: bool = False, detach: bool = False,
                                require_all: bool = False, timeout: float | None = None,
                                on_progress: OnProgress | None = None) -> Deployment:
-    """Undoes an unfinished rollout, or else the canaries, or else the last deployment. Waits and raises as `deploy` does."""
+    """Undoes an unfinished rollout, or else the canaries, or else the last deployment. Waits and raises as `deploy` does.
+    `to` names the kept version to return to."""
     if not dry_run:
         session.check_unprotected("roll_back_deployment")
     milliseconds(timeout)
     path = path_of("deployments", name, "rollback")
-    body = without_none(batch=amount("batch", batch), max_failures=max_failures)
+    body = without_none(to=to, batch=amount("batch", batch), max_failures=max_failures)
     state = await _plan(session, path, body)
     if not dry_run:
         state = deployment_of(await session.post(path, body))

@@ -42,6 +42,20 @@ class Release:
 
 
 @dataclass(frozen=True)
+class RecentDeployment:
+    version: str  # the hash of its package
+    kind: str  # deploy, rollback, canary, copies or remove
+    by: str
+    at: str  # RFC 3339
+    finished_at: str | None
+    outcome: str  # running, done, failed, rolled_back or superseded
+    error: str
+    commit: str | None  # of the folder's git checkout
+    commit_is_dirty: bool
+    can_roll_back_to: bool
+
+
+@dataclass(frozen=True)
 class Deployment:
     service: str
     version: str | None  # the hash of the package that the last rollout has tried to install
@@ -52,6 +66,7 @@ class Deployment:
     raw: Document = field(repr=False)
     left_out: list[str] = field(default_factory=list, repr=False)  # only from `deploy`: what is not in the package
     release: Release | None = None
+    recent: list[RecentDeployment] = field(default_factory=list, repr=False)  # newest first; not from `deployments`
 
 
 OnProgress = Callable[[Deployment], object]
@@ -65,6 +80,13 @@ def _release_of(row: Document) -> Release | None:
                    member(row, "error", str), output, member(row, "lines", int) - output.count("\n"), member(row, "log", str))
 
 
+def _recent_of(row: Document) -> RecentDeployment:
+    return RecentDeployment(member(row, "package", str), member(row, "kind", str), member(row, "by", str), member(row, "at", str),
+                            optional(row, "finished_at", str), member(row, "outcome", str), member(row, "error", str),
+                            optional(row, "commit", str), member(row, "commit_is_dirty", bool),
+                            member(row, "can_roll_back_to", bool))
+
+
 def deployment_of(page: Document) -> Deployment:
     rollout: Document = member(page, "rollout", dict)
     nodes = [DeployedNode(member(row, "node_id", str), member(row, "state", str), optional(row, "wanted", str),
@@ -73,7 +95,8 @@ def deployment_of(page: Document) -> Deployment:
              for row in rows(page, "nodes")]
     return Deployment(member(page, "service", str), member(rollout, "package", str) or None,
                       "planned" if page.get("dry_run") else member(rollout, "status", str), member(rollout, "error", str), nodes,
-                      member(rollout, "removes", list), page, release=_release_of(member(page, "release", dict)))
+                      member(rollout, "removes", list), page, release=_release_of(member(page, "release", dict)),
+                      recent=[_recent_of(row) for row in member(page, "recent", list) if isinstance(row, dict)])
 
 
 async def deployment(session: Session, /, name: str) -> Deployment:
