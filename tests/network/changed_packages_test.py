@@ -186,11 +186,13 @@ class ChangedPackages(NetworkCase):
         backup = self.ctl.ran("backup", "state.tar.gz")
         self.assertIn(f"warning: shop {index.stem[:7]}", backup.stderr)
         self.assertIn("incomplete", backup.stderr)
-        self.assertNotIn("verified", backup.stderr)
+        self.assertEqual(backup.returncode, 7)
+        self.assertIn(f"warning: shop {index.stem[:7]}", self.ctl.run("restore", "--dry-run", "state.tar.gz", code=7))
 
         def is_reported():
             return f"version {index.stem[:7]}" in self.ctl.ran("status").stdout
         until(is_reported, "status names the version", 150)
+        self.assertIn("has no complete copy", self.ctl.ran("deploy", "rollback", "shop", "--dry-run").stderr)
         for worker in self.workers:
             done("rm", "-r", worker.state / "packages")
         self.start_all()

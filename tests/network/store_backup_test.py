@@ -1,5 +1,6 @@
 """Converted stores in backups, in copies by tar, and after `recover`. P2P_LONG_TESTS=1 adds stores of the full size."""
 
+import json
 import contextlib
 import itertools
 import signal
@@ -105,7 +106,8 @@ class Backups(QuorumCase):
         torn = good.replace(b"0000001 ", b"0000000 ", 100)
         self.database.write_bytes(torn)
         self.tar("hopeless.tar", "--exclude=*.snapshot")
-        self.assertEqual(self.hub.json("backup", "torn.tar.gz")["damaged"], ["stores/notes.db"])
+        backup = self.hub.ran("backup", "torn.tar.gz", "-o", "json")
+        self.assertEqual((backup.returncode, json.loads(backup.stdout)["damaged"]), (7, ["stores/notes.db"]))
         self.database.write_bytes(good)
         self.assertIn("is intact; nothing was restored", self.hub.run("restore", "hopeless.tar", code=2))
         self.assertEqual(self.database.read_bytes(), good)

@@ -339,6 +339,11 @@ Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& pla
   if (auto other = other_file_warning(table.find(planned.service), planned);
       other && !planned.rollout.is_rollback)
     warnings.push_back(*std::move(other));
+  if (planned.rollout.is_rollback && replicas_.is_lost(planned.package))
+    warnings.push_back(fmt::format(
+        "this coordinator has no complete copy of {}, and has found none on another node, so the rollback "
+        "fails wherever that version is not installed already; deploy its files again instead",
+        short_hash(planned.package)));
   add_format_warnings(node_, table, planned, warnings);
   if (auto permitted = permit_failover(node_, table, planned, is_dry_run); !permitted)
     return fail(permitted.error());

@@ -39,6 +39,10 @@ class PackageReplicas {
   void secure_large(const std::string& hash, Done done);
   /// Fetches those of the packages that this node lacks. Call it once a second on a coordinator.
   void keep(const std::vector<std::string>& hashes);
+  /// Whether `keep` cannot get this package.
+  [[nodiscard]] bool is_lost(const std::string& hash) const {
+    return checks_.contains(hash) && checks_.at(hash).is_lost();
+  }
   /// Adds the versions of `table` that `keep` cannot get.
   void add_problems(const DeploymentTable& table, std::vector<FeatureProblem>& all) const;
   /// `may_fetch`: also from other nodes.

@@ -23,6 +23,7 @@
 #include "cli/commands/backup/store_lag.hpp"
 #include "cli/commands/backup/write_backup.hpp"
 #include "cli/output/cells.hpp"
+#include "cli/output/errors.hpp"
 #include "cli/settings/config_sources.hpp"
 #include "config/written_path.hpp"
 #include "hosting/accounts/account_data.hpp"
@@ -99,7 +100,7 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
   if (!snapshot) return fail(std::move(snapshot.error()));
   Result<std::vector<std::string>> lost = backup::lost_versions(*snapshot);
   if (!lost) return fail(std::move(lost.error()));
-  Result<backup::Written> written = backup::write_backup(*snapshot, file, path);
+  Result<backup::Written> written = backup::write_backup(*snapshot, *lost, file, path);
   if (!written) return fail(std::move(written.error()));
   const auto name_of = [](const backup::SnapshotFile& saved) { return saved.entry.name; };
   // A new coordinator may not know yet that there are stores.
@@ -165,6 +166,9 @@ Value report_contents(CliContext& cli, const backup::Contents& contents) {
           {"account_data", warn_of_each(cli, data_of_accounts(std::views::keys(contents.entries)),
                                         "not restored: this data belongs to the account of a service; if the "
                                         "service needs it, restore it separately before you start the node")},
+          {"lost",
+           warn_of_each(cli, contents.lost,
+                        "was damaged or missing when this backup was made; an earlier backup may have it")},
           {"outside", warn_of_each(cli, contents.outside,
                                    "not restored: it is outside the state directory; if you need it, extract "
                                    "it from the archive with tar")}};
@@ -203,10 +207,11 @@ Result<int> check_archive_only(int archive, const std::string& path, CliContext&
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, document.set("dry_run", true));
   else
-    cli.terminal.note(fmt::format("{}: complete, with {} ({}); nothing was restored\n", path,
+    cli.terminal.note(fmt::format("{}: {}, with {} ({}); nothing was restored\n", path,
+                                  contents->lost.empty() ? "complete" : "incomplete",
                                   quantity(contents->files, "file"),
                                   text_of_bytes(static_cast<double>(contents->bytes))));
-  return 0;
+  return contents->lost.empty() ? 0 : exit_partial;
 }
 
 std::string_view verdict_of(const BackupResult& result, bool is_piped) {
@@ -265,9 +270,10 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
     cli.terminal.err(
         "warning: " + state->audit_file +
         ": left out: audit.file is outside the state directory; back up the audit log separately\n");
+  const int status = result->is_complete() ? 0 : exit_partial;
   if (is_machine_readable(cli.output) && !is_piped) {
     print_document(cli.terminal, cli.output, document);
-    return 0;
+    return status;
   }
   cli.terminal.note(fmt::format(
       "backed up {} to {}: {} ({}), {}\n"
@@ -281,7 +287,7 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
   if (result->is_of_coordinator && !are_stores_current.has_value())
     cli.terminal.note(
         "With several coordinators, only the writer's backup is sure to have the latest writes to stores.\n");
-  return 0;
+  return status;
 }
 
 Result<int> restore_backup(const Invocation& args, CliContext& cli) {
@@ -336,7 +342,8 @@ Command backup_command() {
       .description =
           "Run this on the node's machine; the node can keep running. The archive contains all keys and "
           "secrets, unencrypted, and is created with mode 0600. It does not include the services folder or "
-          "the configuration file, so copy those separately."};
+          "the configuration file, so copy those separately. If a deployed version or a store is damaged, "
+          "the rest is saved, and the exit status is 7."};
 }
 
 Command restore_command() {

@@ -20,6 +20,7 @@ struct Contents {
   std::map<std::string, Entry> entries;
   std::size_t files = 0;
   std::uint64_t bytes = 0;
+  std::set<std::string> lost;     ///< what `backup` has found damaged or missing
   std::set<std::string> outside;  ///< the archive's other folders, such as etc/p2p_admin
   std::set<std::string>
       skipped_files;  ///< in the data of services: special files, and links that lead out of it

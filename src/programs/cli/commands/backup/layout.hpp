@@ -6,6 +6,9 @@
 
 namespace p2p::backup {
 
+/// An incomplete backup has an empty folder below this one for each thing that it lacks. Earlier releases leave it out.
+inline constexpr std::string_view lost_folder = ".lost/";
+
 /// The archive's only top folder, so that tar unpacks it in ~/.local/state or /var/lib.
 inline constexpr std::string_view archive_folder = "p2p_admin";
 /// Where `restore` keeps the states that it has replaced.

@@ -45,8 +45,8 @@ class TarWriter {
   TarWriter(int file, std::string path)
       : file_(file), path_(std::move(path)), archive_(libarchive.write_new(), libarchive.write_free) {}
 
-  Result<Written> write(const Snapshot& snapshot) {
-    const Result<void> done = write_all_entries(snapshot);
+  Result<Written> write(const Snapshot& snapshot, const std::vector<std::string>& lost_versions) {
+    const Result<void> done = write_all_entries(snapshot, lost_versions);
     if (done) return written_;
     is_abandoned_ = true;  // freeing the archive would append its end
     return fail(done.error());
@@ -60,7 +60,7 @@ class TarWriter {
     return writer.output_ ? static_cast<la_ssize_t>(size) : -1;
   }
 
-  Result<void> write_all_entries(const Snapshot& snapshot) {
+  Result<void> write_all_entries(const Snapshot& snapshot, std::vector<std::string> lost) {
     // This format takes names as bytes, whatever the locale is.
     if (libarchive.write_set_format_gnutar(archive_.get()) != ARCHIVE_OK ||
         libarchive.write_add_filter_gzip(archive_.get()) != ARCHIVE_OK ||
@@ -77,6 +77,14 @@ class TarWriter {
       if (each.entry.name.starts_with("stores/") && each.entry.name.ends_with(".json") &&
           each.bytes == converted_store && !whole_databases_.contains(database_of(each.entry)))
         written_.damaged_stores.push_back(database_of(each.entry));
+    lost.insert(lost.end(), written_.damaged_stores.begin(), written_.damaged_stores.end());
+    for (const std::string& name : lost)
+      if (auto noted = header({.name = std::string(lost_folder) + name,
+                               .type = Entry::Type::folder,
+                               .mode = 0700,
+                               .modified = modified});
+          !noted)
+        return noted;
     if (libarchive.write_close(archive_.get()) != ARCHIVE_OK) return failure();
     return output_;
   }
@@ -186,9 +194,10 @@ class TarWriter {
 
 }  // namespace
 
-Result<Written> write_backup(const Snapshot& snapshot, int file, const std::string& path) {
+Result<Written> write_backup(const Snapshot& snapshot, const std::vector<std::string>& lost_versions,
+                             int file, const std::string& path) {
   if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
-  return TarWriter(file, path).write(snapshot);
+  return TarWriter(file, path).write(snapshot, lost_versions);
 }
 
 Result<void> verify_backup(const Written& written, int file, const std::string& path) {

@@ -19,7 +19,9 @@ struct Written {
 };
 
 /// `path`: the name of `file`, for errors. After an error the archive has no end, so no restore accepts it.
-[[nodiscard]] Result<Written> write_backup(const Snapshot& snapshot, int file, const std::string& path);
+[[nodiscard]] Result<Written> write_backup(const Snapshot& snapshot,
+                                           const std::vector<std::string>& lost_versions, int file,
+                                           const std::string& path);
 
 /// Syncs `file` and checks that a restore accepts it and finds everything that was written.
 [[nodiscard]] Result<void> verify_backup(const Written& written, int file, const std::string& path);
