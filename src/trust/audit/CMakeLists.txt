@@ -1,6 +1,6 @@
 p2p_folder(audit)
 find_package(ZLIB REQUIRED)
-target_link_libraries(p2p_audit PUBLIC Threads::Threads PRIVATE ZLIB::ZLIB)
+target_link_libraries(p2p_audit PUBLIC Threads::Threads PRIVATE ZLIB::ZLIB p2p_text_search)
 if(BUILD_TESTING)
   target_link_libraries(p2p_audit_test PRIVATE ZLIB::ZLIB)
 endif()

@@ -12,7 +12,7 @@
 #include "audit/audit_record.hpp"
 #include "base/files/file_io.hpp"
 #include "base/files/unique_fd.hpp"
-#include "base/text/lower_case.hpp"
+#include "base/text/text_search.hpp"
 
 namespace p2p {
 namespace {
@@ -23,11 +23,6 @@ constexpr std::size_t block = std::size_t{32} * 1024;
 constexpr std::size_t enough_older = 200;
 // A compressed file is read into memory. The node's own files have at most 64 MiB, and so have their copies.
 constexpr std::size_t max_unpacked_bytes = std::size_t{128} << 20;
-
-bool matches_text(std::string_view line, std::string_view text) {
-  const auto same = [](char a, char b) { return lower_case(a) == b; };
-  return text.empty() || !std::ranges::search(line, text, same).empty();
-}
 
 /// Whether "20261122" is a day before that of "2026-11-23T...".
 bool is_earlier_day(std::string_view date, std::string_view time) {
@@ -154,7 +149,7 @@ Result<AuditPage> read_audit_page(const std::filesystem::path& file, const Audit
     }
     last = number;
     budget -= std::min(budget, line.size());
-    if ((!query.filter || query.filter(line)) && matches_text(line, query.text))
+    if ((!query.filter || query.filter(line)) && contains_ignoring_case(line, query.text))
       page.lines.emplace_back(line);
     return true;
   });
@@ -177,7 +172,7 @@ Result<std::vector<std::string>> read_latest_audit(const std::filesystem::path& 
   };
   Walk walk(since, query.before, [&](std::string_view line, std::uint64_t) {
     if (query.filter && !query.filter(line)) return true;
-    if (time_of_audit_line(line) < since || !matches_text(line, query.text)) return true;
+    if (time_of_audit_line(line) < since || !contains_ignoring_case(line, query.text)) return true;
     lines.emplace_back(line);
     if (lines.size() == query.limit || lines.size() > 2 * query.limit) keep_latest();
     return true;

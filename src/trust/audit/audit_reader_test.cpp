@@ -53,6 +53,8 @@ TEST_F(AuditReader, search_ignores_case) {
   EXPECT_EQ(page({.text = "alice"}), "3 1 next 0");
   EXPECT_EQ(page({.limit = 1, .text = "alice"}), "3 next 3");
   EXPECT_EQ(page({.text = "carol"}), "next 0");
+  write("audit.jsonl", line(1, "ОШИБКА") + line(2, "ошибки"));
+  EXPECT_EQ(page({.text = "ошибка"}), "1 next 0");
 }
 
 TEST_F(AuditReader, lines_may_be_longer_than_what_is_read_at_once) {

@@ -7,6 +7,7 @@
 #include "base/json/json.hpp"
 #include "base/secrets/digest.hpp"
 #include "base/text/lower_case.hpp"
+#include "base/text/text_search.hpp"
 
 namespace p2p {
 namespace {
@@ -39,9 +40,7 @@ Error expired_cursor() {
 }  // namespace
 
 bool contains_text(std::string_view text, std::string_view lowercase_text) {
-  return std::ranges::search(text, lowercase_text, [](char a, char b) { return lower_case(a) == b; })
-                 .begin() != text.end() ||
-         lowercase_text.empty();
+  return contains_ignoring_case(text, lowercase_text);
 }
 
 Error bad_cursor(std::string_view why) {

@@ -30,6 +30,19 @@ bool fits(std::string_view text, const LogLine& of) {
   return query && query->matches(of);
 }
 
+TEST(LogQuery, q_ignores_case_in_any_alphabet_and_grep_does_not) {
+  LogLine failure = line(LogLevel::error, "Service.shop", "\xff ОШИБКА (Disk) ΟΔΟΣ");
+  failure.fields = Value{{"city", "ZÜRICH"}};
+  for (const char* text : {"q=ошибка", "q=Ошибка%20(disk", "q=οδος", "q=zürich", "q=%FF%20", "grep=ОШИБКА"})
+    EXPECT_TRUE(fits(text, failure)) << text;
+  for (const char* text : {"q=ошибки", "q=ош.бка", "q=%FE", "grep=ошибка"})
+    EXPECT_FALSE(fits(text, failure)) << text;
+  for (int number = 0; number < 40; ++number) {  // more searches than a thread keeps
+    const std::string digits = std::to_string(number);
+    EXPECT_TRUE(fits("q=я" + digits, line(LogLevel::info, "Service.shop", "Я" + digits)));
+  }
+}
+
 TEST(LogQuery, filters_by_level_logger_and_service) {
   const LogLine call = line(LogLevel::debug, "Method.shop.buy", "Local call: shop/buy");
   const LogLine warning = line(LogLevel::warn, "Service.shop", "Stock is low");
