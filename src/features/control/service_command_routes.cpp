@@ -4,6 +4,9 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "control/control.hpp"
 #include "feature/service_impact.hpp"
 #include "framework/service_registry.hpp"
@@ -57,6 +60,40 @@ Result<void> admit_command(const ControlContext& node, AuditEvent& event,
   if (!admitted) return fail(admitted.error());
   event.caller = *std::move(admitted);
   return {};
+}
+
+/// Also if it has failed there. Other nodes do not announce their disabled services.
+bool announces_service(const CatalogueView& catalogue, const NodeRow& row, const std::string& service) {
+  if (std::ranges::count(row.services, service) > 0) return true;
+  const CatalogueView::Node* const known = catalogue.node(row.id);
+  return known != nullptr && known->document != nullptr &&
+         std::ranges::any_of(known->document->failed_services,
+                             [&](const auto& failed) { return failed.first == service; });
+}
+
+/// For an owner who gave no selector, and has no rule for this node. Names only machines that their rules cover.
+Error with_owned_nodes_hint(const ControlContext& node, const AuditEvent& event, Error refusal) {
+  constexpr std::size_t max_named = 10;
+  const auto is_owned_on = [&](const std::vector<std::string>& ids) {
+    return node.peers.rights()
+        .admit_to_service(event.caller, policies::control_services.min_role, event.object, ids)
+        .has_value();
+  };
+  if (!is_owned_on({})) return refusal;
+  const CatalogueViewPtr catalogue = node.view.catalogue();
+  std::vector<std::string> owned;
+  for (const NodeRow& row : node.view.known_nodes())
+    if (announces_service(*catalogue, row, event.object) && is_owned_on({row.id})) owned.push_back(row.id);
+  std::ranges::sort(owned);
+  std::string hint = "without selectors, the command acts only on the connected node; ";
+  if (owned.empty() || owned.size() > max_named)
+    hint += fmt::format("add --node with machines that `p2p_admin deploy ls {}` lists", event.object);
+  else
+    hint += fmt::format("{} is on {}, so add --node {}", event.object, fmt::join(owned, ", "),
+                        fmt::join(owned, ","));
+  if (const Value& of_rules = refusal.detail()["hint"]; of_rules.is_string())
+    hint += "; " + of_rules.as_string();
+  return std::move(refusal).with("hint", std::move(hint));
 }
 
 Result<void> check_may_command(const ControlContext& node, const std::vector<std::string>& ids) {
@@ -162,7 +199,8 @@ void run_command(ControlContext& node, ApiContext& api, const Request& request, 
   const std::vector<std::string> ids =
       is_here ? std::vector{node.facts.node_id} : filtered_node_ids(node, *filter);
   if (auto admitted = admit_command(node, event, ids); !admitted)
-    return respond_error(api, request, exchange, admitted.error());
+    return respond_error(api, request, exchange,
+                         is_here ? with_owned_nodes_hint(node, event, admitted.error()) : admitted.error());
   const auto options = ImpactOptions::read(api, request, exchange);
   if (!options) return;
   const Preview preview = options->is_dry_run ? std::make_shared<Differences>() : nullptr;
