@@ -2,6 +2,7 @@
 #include <cstdlib>
 
 #include "base/log/log_line.hpp"
+#include "cli/command_line/confirmation.hpp"
 #include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/commands/shell/replay.hpp"
 #include "cli/commands/shell/shell_client.hpp"
@@ -42,12 +43,11 @@ Error lacks_shell_in(const std::string& cause) {
           Value{{"hint", "upgrade first with p2p_admin upgrade"}}};
 }
 
-Result<std::string> shell_node(const Invocation& args, CliContext& cli, P2PClient& client) {
+Result<std::string> shell_node(const Invocation& args, P2PClient& client) {
   if (args.has("NODE")) return one_live_node(client, args.text("NODE"));
   const Result<std::string> chosen = ask_machine_with_service(client, args.text("in"));
   if (!chosen && is_unknown_member(chosen.error())) return fail(lacks_shell_in(chosen.error().message()));
   if (!chosen) return fail(chosen.error());
-  cli.terminal.note("opening a shell on " + escape_control(*chosen) + '\n');
   return one_live_node(client, *chosen);
 }
 
@@ -63,9 +63,14 @@ ChannelAddress shell_address(const Invocation& args, const NodeSession& session,
 
 Result<int> run_shell(const Invocation& args, CliContext& cli, NodeSession& session) {
   P2PClient& client = session.client();
-  const Result<std::string> node = shell_node(args, cli, client);
+  const Result<std::string> node = shell_node(args, client);
   if (!node) return fail(node.error());
   if (args.has("replay")) return replay_shell(args, cli, client, *node);
+  if (args.has("in")) {
+    const std::string what = "shell --in " + args.text("in") + " on " + *node;
+    if (auto agreed = confirm(args, cli, session, escape_control(what)); !agreed) return fail(agreed.error());
+  }
+  if (!args.has("NODE")) cli.terminal.note("opening a shell on " + escape_control(*node) + '\n');
   ChannelAddress to = shell_address(args, session, *node);
   const Result<ChannelAccess> access = client.channel_access(*node);
   Result<Channel> channel = access ? open_channel(*access, to) : fail(access.error());
@@ -99,7 +104,7 @@ Command shell_command() {
                    .value = "FILE",
                    .purpose = "with --replay: write the recording to a new .cast file instead; - is stdout",
                    .value_kind = ValueKind::file}},
-      .option_sets = message_options | connection_options,
+      .option_sets = message_options | connection_options | confirmation_options,
       .examples = {shell_example, "p2p_admin shell --in shop",
                    "p2p_admin shell web-3 --replay 5f1c9a0e7b3d2c48 --speed 4"},
       .description =
@@ -108,7 +113,7 @@ Command shell_command() {
           "up to 10 minutes. Type ~. at the beginning of a line to close it. Its output is recorded on the "
           "node.\n"
           "With --in, the shell has a service's environment instead of a login, and that service's secrets "
-          "are masked.\n"
+          "are masked. Only such a shell asks for confirmation in a protected context.\n"
           "If stdin is not a terminal, the shell reads its commands from it, and all its output goes to "
           "stdout.\n"
           "Exits with the status of the shell, or with 255 if it was closed or lost. Requires the admin "

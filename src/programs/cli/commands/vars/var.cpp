@@ -107,6 +107,24 @@ bool is_var_word_refused(const Error& error, const Value& body) {
                                              }));
 }
 
+/// "var set DB_HOST, DB_PORT for the machines with --label env=prod", for a confirmation. It has no value.
+std::string var_change_text(const Invocation& args, const Value& body) {
+  std::vector<std::string> names;
+  for (const char* member : {"set", "remove", "move"})
+    for (std::size_t at = 0; at < body[member].size(); ++at) {
+      const Value& entry = body[member][at];
+      const std::string& word = (entry.is_object() ? entry["name"] : entry).as_string();
+      names.push_back(
+          cell_text(Value(word.substr(0, word.find('=')))));  // `var rm NAME=VALUE` is refused later
+    }
+  std::string text =
+      fmt::format("{} {} for the machines with", full_name(*args.command), names_text(names, all_names));
+  for (const char* option : {"node", "label"})
+    for (const std::string& term : args.values_of(option))
+      text += fmt::format(" --{} {}", option, cell_text(Value(term)));
+  return text;
+}
+
 Result<int> submit_vars(const Invocation& args, CliContext& cli,
                         Result<Value> (*read)(const Invocation&, CliContext&)) {
   if (!args.has("node") && !args.has("label"))  // before anyone types a password
@@ -131,7 +149,7 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
   if (!opened) return fail(opened.error());
   NodeSession& session = **opened;
   if (!args.has("dry-run"))
-    if (auto agreed = confirm(args, cli, session, full_name(*args.command)); !agreed)
+    if (auto agreed = confirm(args, cli, session, var_change_text(args, *body)); !agreed)
       return fail(agreed.error());
   if (!session.deadline()) session.client().set_timeout(session.timeout());
   const Result<Value> change = session.client().post("/vars", *body);
