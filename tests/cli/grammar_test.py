@@ -38,7 +38,8 @@ WITHOUT_DRY_RUN = {
 WITHOUT_NODE = {
     "status top methods endpoints ui mcp client whoami login logout": "it is about the cluster, or your connection to it",
     "apply export": "the file describes the whole cluster",
-    "deploy_ls deploy_watch deploy_rollback deploy_rm upgrade_watch var_cancel": "the rollout has chosen the machines",
+    "deploy_ls deploy_watch deploy_scale deploy_rollback deploy_rm upgrade_watch var_cancel":
+        "the rollout has chosen the machines",
     "jobs_show jobs_attach jobs_cancel jobs_retry jobs_log": "the job has chosen the machines",
     "store runbook_apply runbook_export runbook_ls runbook_pause runbook_resume runbook_rm notify_ls notify_set notify_rm "
     "notify_test user sso title allow_ls allow_rm keys ca token cache hub coordinators": "its objects belong to the cluster",

@@ -344,6 +344,8 @@ Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& pla
         "this coordinator has no complete copy of {}, and has found none on another node, so the rollback "
         "fails wherever that version is not installed already; deploy its files again instead",
         short_hash(planned.package)));
+  if (auto discarded = discarded_versions_warning(table.find(planned.service), planned))
+    warnings.push_back(*std::move(discarded));
   add_format_warnings(node_, table, planned, warnings);
   if (auto permitted = permit_failover(node_, table, planned, is_dry_run); !permitted)
     return fail(permitted.error());

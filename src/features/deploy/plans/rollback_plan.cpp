@@ -130,6 +130,24 @@ std::vector<std::string> rollback_targets(const Deployment& current) {
   return packages;
 }
 
+std::optional<std::string> discarded_versions_warning(const Deployment* current, const Deployment& next) {
+  if (current == nullptr || !next.rollout.is_rollback || next.rollout.is_rolling_back) return std::nullopt;
+  const std::vector<std::string> remaining = next.previous();
+  const auto is_discarded = [&](const std::string& package) {
+    return package != next.package && std::ranges::count(remaining, package) == 0;
+  };
+  std::vector<std::string> names;
+  for (const std::string& package : current->previous())
+    if (is_discarded(package)) names.emplace_back(short_hash(package));
+  if (names.empty()) return std::nullopt;  // every rollback discards the version that it undoes
+  if (is_discarded(current->package)) names.emplace(names.begin(), short_hash(current->package));
+  return fmt::format(
+      "{}: the rollback to {} discards what was deployed after it: {}; to run such a version again, deploy "
+      "its "
+      "files",
+      next.service, short_hash(next.package), fmt::join(names, ", "));
+}
+
 Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author,
                                  const DeploymentRollback& request) {
   if (current.rollout.is_rolling_back)

@@ -14,6 +14,10 @@ namespace p2p {
 [[nodiscard]] Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet,
                                                const Author& author, const DeploymentRollback& request = {});
 
+/// When the rollback `next` passes over kept versions, which cannot be restored afterwards. `current` may be null.
+[[nodiscard]] std::optional<std::string> discarded_versions_warning(const Deployment* current,
+                                                                    const Deployment& next);
+
 /// The packages that a rollback accepts as `to`.
 [[nodiscard]] std::vector<std::string> rollback_targets(const Deployment& current);
 

@@ -59,6 +59,16 @@ bool is_verification(const Value& record, std::string_view /*word*/) {
   return is_call_of_system(record, "verify_audit");
 }
 
+/// `deploy scale` sends a deployment, so any that changes the number of copies but not the version counts.
+bool changes_only_copies(const Value& record, std::string_view /*word*/) {
+  const Value& changes = record["params"]["changes"];
+  const auto has = [&](const char* member) {
+    return std::ranges::any_of(changes.as_array(),
+                               [&](const Value& row) { return row["member"] == Value(member); });
+  };
+  return changes.is_array() && has("copies") && !has("package");
+}
+
 constexpr auto audited_commands =
     std::to_array<AuditedCommand>({{"cp", "channel.files"},
                                    {"cp", "files.write"},
@@ -73,6 +83,7 @@ constexpr auto audited_commands =
                                    {"ansible", "exec.end"},
                                    {"audit", "audit.read"},
                                    {"audit acknowledge", "audit.acknowledge"},
+                                   {"deploy scale", "deploy", &changes_only_copies},
                                    {"deploy rollback", "deploy.rollback"},
                                    {"deploy rm", "deploy.remove"},
                                    {"service accept-loss", "deploy.accept_loss"},

@@ -1,6 +1,7 @@
 #include "cli/command_line/parser.hpp"
 
 #include <deque>
+#include <filesystem>
 #include <optional>
 
 #include <CLI/CLI.hpp>
@@ -424,11 +425,28 @@ std::optional<ParsedCommandLine> parse_runbook_set(const std::vector<std::string
   return result;
 }
 
+/// Before `deploy scale NAME COPIES` existed, `deploy scale [options]` deployed the folder `scale`. Such a line still does.
+std::optional<ParsedCommandLine> parse_deploy_of_scale_folder(const std::vector<std::string>& typed,
+                                                              const ParsedCommandLine& as_verb) {
+  const Invocation& args = as_verb.invocation;
+  if (args.command == nullptr || args.command->name != "scale" || args.help) return std::nullopt;
+  if (std::error_code error; !std::filesystem::is_directory("scale", error)) return std::nullopt;
+  for (std::size_t at = 0; at < typed.size(); ++at) {
+    if (typed[at] != "scale") continue;
+    std::vector<std::string> words = typed;
+    words[at] = "./scale";
+    ParsedCommandLine result = CommandLineParser().parse(std::move(words));
+    if (!result.error && result.invocation.command == find_command("deploy")) return result;
+  }
+  return std::nullopt;
+}
+
 ParsedCommandLine parse_without_aliases(const std::vector<std::string>& typed) {
   if (std::optional<ParsedCommandLine> run = parse_run(typed)) return *std::move(run);
   if (std::optional<ParsedCommandLine> set = parse_runbook_set(typed)) return *std::move(set);
   std::vector<std::string> words = typed;
   ParsedCommandLine result = CommandLineParser().parse(words);
+  if (auto of_folder = parse_deploy_of_scale_folder(typed, result)) result = *std::move(of_folder);
   if (takes_parameters(result.invocation.command)) {
     words = join_after_dashes(typed);
     if (words != typed) result = CommandLineParser().parse(words);

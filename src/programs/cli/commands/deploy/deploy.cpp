@@ -1,4 +1,4 @@
-// deploy: brings a service to many nodes and shows the steps; deploy ls | watch | rollback | rm.
+// deploy: brings a service to many nodes and shows the steps; deploy ls | watch | scale | rollback | rm.
 #include <algorithm>
 #include <utility>
 
@@ -60,7 +60,8 @@ Error too_old_for(std::string_view option) {
 }
 
 /// Programs get only the document of the result, so removals go to stderr for them, also with --quiet.
-DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& plan) {
+DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& plan,
+                          const std::string& summary = {}) {
   DeploymentLines lines;
   for (const std::string& warning : listed_names(plan["warnings"]))
     cli.terminal.err("warning: " + warning + '\n');
@@ -69,7 +70,7 @@ DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& 
   // The plan of a first deployment already names all that is new.
   const std::string differences = plan["changes"][0]["action"] == Value("add") ? "" : differences_text(plan);
   if (!is_machine_readable(cli.output))
-    cli.terminal.out(lines.plan(plan) +
+    cli.terminal.out(summary + lines.plan(plan) +
                      (args.has("dry-run") ? differences + "dry run: nothing was changed\n" : ""));
   else if (args.has("dry-run"))
     print_document(cli.terminal, cli.output, plan);
@@ -191,16 +192,21 @@ std::string warn_of_widening(CliContext& cli, const Value& plan) {
 
 // ---------------------------------------------------------------- deploy
 
-Result<Value> deployment_body(const Invocation& args, const std::string& service,
-                              const LocalPackage& package) {
-  Value body{{"service", service}, {"package", package.hash}};
-  if (args.has("file")) body.set("file", args.text("file"));
-  if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
+Result<void> add_rollout_options(const Invocation& args, Value& body) {
   if (args.has("batch")) body.set("batch", parse_amount(args.text("batch")));
   if (args.has("max-failures")) body.set("max_failures", parse_amount(args.text("max-failures")));
   const auto healthy = args.duration("healthy-for", std::chrono::seconds(10));
   if (!healthy) return fail(healthy.error());
   body.set("healthy_for_ms", healthy->count());
+  return {};
+}
+
+Result<Value> deployment_body(const Invocation& args, const std::string& service,
+                              const LocalPackage& package) {
+  Value body{{"service", service}, {"package", package.hash}};
+  if (args.has("file")) body.set("file", args.text("file"));
+  if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
+  if (auto read = add_rollout_options(args, body); !read) return fail(read.error());
   if (args.has("copies")) body.set("copies", parse_amount(args.text("copies")));
   for (const auto& [key, member] : {std::pair{"replace-after", "replace_after_ms"},
                                     {"replace-unhealthy", "replace_unhealthy_ms"},
@@ -432,7 +438,7 @@ Result<int> deploy_service(const Invocation& args, CliContext& cli) {
   return exit_nothing_matched;
 }
 
-// ---------------------------------------------------------------- deploy watch, rollback and rm
+// ---------------------------------------------------------------- deploy watch, scale, rollback and rm
 
 Result<int> watch_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
   P2PClient& client = session.client();
@@ -450,6 +456,59 @@ Result<int> watch_deployment(const Invocation& args, CliContext& cli, NodeSessio
   Result<int> end = watch_rollout(args, cli, session, service);
   if (!end) return fail(with_deployment_hint(client, service, end.error()));
   return end;
+}
+
+/// A request for copies names a version, and would bring that of an unfinished rollout to all nodes.
+Result<void> check_can_be_scaled(const std::string& service, const Value& current) {
+  if (is_rolling(current))
+    return fail(Error(Errc::conflict, "a rollout of " + service + " is in progress; nothing was changed")
+                    .with("hint", "wait for its end with p2p_admin deploy watch " + service));
+  if (!current["package"].is_string())
+    return fail(Error(Errc::not_found, "no deployment of " + service).with("hint", "p2p_admin deploy ls"));
+  if (current["rollout"]["status"] == Value("failed"))
+    return fail(
+        Error(Errc::conflict, "the last rollout of " + service + " stopped halfway; nothing was changed")
+            .with("hint",
+                  "deploy a working version, or undo that rollout: p2p_admin deploy rollback " + service));
+  if (!current["digest"].is_string()) return fail(too_old_for("deploy scale"));
+  return {};
+}
+
+/// Every deployment without --canary ends the canaries. Returns it as a risk to confirm.
+std::string warn_of_ended_canaries(CliContext& cli, const Value& current) {
+  if (!current["canaries"].is_object() || current["canaries"].size() == 0) return {};
+  std::vector<std::string> nodes;
+  for (const Member& canary : current["canaries"].as_object())
+    nodes.push_back(cell_text(Value(canary.first)));
+  cli.terminal.err(fmt::format("warning: this ends the canary of {} on {}\n", cell_text(current["service"]),
+                               counted_nodes(nodes)));
+  return ", ending its canary on " + quantity(nodes.size(), "node");
+}
+
+Result<int> scale_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
+  P2PClient& client = session.client();
+  const std::string service = service_named(args.text("NAME"));
+  const Result<Value> current = client.get(deployment_path(service));
+  if (!current) return fail(with_deployment_hint(client, service, current.error()));
+  if (auto checked = check_can_be_scaled(service, *current); !checked) return fail(checked.error());
+  Value body{{"service", service},
+             {"package", (*current)["package"]},
+             {"same_nodes", true},
+             {"copies", parse_amount(args.text("COPIES"))}};
+  if ((*current)["definition"]["replace"] == Value(true)) body.set("replace", true);
+  if (auto read = add_rollout_options(args, body); !read) return fail(read.error());
+  // The body names the version that was read, so it would undo a deployment that is made meanwhile.
+  const std::string target = "/deployments?if_match=" + percent_encoded((*current)["digest"].as_string());
+  const Result<Value> plan = client.post(target, Value(body).set("dry_run", true));
+  if (!plan) return fail(plan.error());
+  const std::string risk = warn_of_ended_canaries(cli, *current);
+  DeploymentLines lines = show_plan(args, cli, *plan, same_version_line(*plan));
+  if (args.has("dry-run")) return 0;
+  const std::string what = fmt::format("deploy scale {} {}", service, cell_text(body["copies"]));
+  if (auto agreed = confirm_plan(args, cli, session, what, *plan, risk); !agreed) return fail(agreed.error());
+  const Result<Value> begun = client.post(target, body);
+  if (!begun) return fail(begun.error());
+  return watch_or_leave(args, cli, session, *begun, std::move(lines));
 }
 
 Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -475,7 +534,7 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
     plan = Value::object();
   }
   if (!plan) return fail(with_deployment_hint(client, service, plan.error()));
-  DeploymentLines lines = show_plan(args, cli, *plan);
+  DeploymentLines lines = show_plan(args, cli, *plan, same_version_line(*plan));
   if (args.has("dry-run")) return 0;
   if (auto agreed = confirm_plan(args, cli, session, "deploy rollback " + service, *plan); !agreed)
     return fail(agreed.error());
@@ -531,6 +590,12 @@ constexpr Option require_all_option{.names = "--require-all",
                                     .purpose = "exit with status 7 if a selected machine is off"};
 constexpr Argument deployed_service{
     .name = "NAME", .purpose = "the name of the service", .required = true, .value_kind = ValueKind::service};
+constexpr Option rollout_batch_option{"--batch", "N|N%", "update this many nodes at a time", "25%"};
+constexpr Option rollout_failures_option{"--max-failures", "N|N%",
+                                         "stop and roll back when more than N nodes have failed", "0"};
+constexpr Option rollout_health_option{
+    "--healthy-for", "DUR",
+    "how long the service must run on each node before the next batch of nodes is updated", "10s"};
 constexpr Option detach_option{.names = "--detach",
                                .purpose = "return immediately; follow the rollout later with `deploy watch`"};
 constexpr Option plan_only_option{.names = "--dry-run",
@@ -539,16 +604,19 @@ constexpr Option plan_only_option{.names = "--dry-run",
 }  // namespace
 
 Command deploy_command() {
-  const Command ls{.name = "ls",
-                   .purpose = "list deployments with their desired and running versions",
-                   .run = &connected<list_deployments>,
-                   .arguments = {{.name = "NAME",
-                                  .purpose = "show this service's details and its last 20 deployments",
-                                  .value_kind = ValueKind::service}},
-                   .option_sets = request_options,
-                   .examples = {"p2p_admin deploy ls", "p2p_admin deploy ls web_check"},
-                   .any_node = true,
-                   .prints_list = true};
+  const Command ls{
+      .name = "ls",
+      .purpose = "list deployments with their desired and running versions",
+      .run = &connected<list_deployments>,
+      .arguments = {{.name = "NAME",
+                     .purpose = "show this service's details and its last 20 deployments",
+                     .value_kind = ValueKind::service}},
+      .options = {{.names = "--recent", .purpose = "with NAME: show only its last 20 deployments"}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin deploy ls", "p2p_admin deploy ls web_check",
+                   "p2p_admin deploy ls web_check --recent"},
+      .any_node = true,
+      .prints_list = true};
   const Command watch{
       .name = "watch",
       .purpose = "show the progress of a deployment until it ends",
@@ -560,6 +628,22 @@ Command deploy_command() {
       .option_sets = request_options,
       .examples = {"p2p_admin deploy watch web_check"},
       .any_node = true};
+  const Command scale{
+      .name = "scale",
+      .purpose = "change the number of copies of a service, and keep its version",
+      .run = &connected<scale_deployment, false>,
+      .arguments = {deployed_service,
+                    {.name = "COPIES",
+                     .purpose = "a number from 1 to 1000, or `all` for one on every selected node",
+                     .required = true}},
+      .options = {rollout_batch_option, rollout_failures_option, rollout_health_option, detach_option,
+                  plan_only_option, require_all_option},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin deploy scale web_check 3", "p2p_admin deploy scale web_check all --dry-run"},
+      .description =
+          "Needs no folder. The selection of nodes and the other options of the deployment stay, but its "
+          "canaries end. If somebody else changes the deployment first, the command fails and changes "
+          "nothing."};
   const Command rollback{
       .name = "rollback",
       .purpose = "undo the last deployment of a service",
@@ -589,7 +673,7 @@ Command deploy_command() {
                    .examples = {"p2p_admin deploy rm web_check"}};
   return {
       .name = "deploy",
-      .purpose = "deploy a service to many nodes (also: ls, watch, rollback, rm)",
+      .purpose = "deploy a service to many nodes (also: ls, watch, scale, rollback, rm)",
       .run = &deploy_service,
       .arguments = {{.name = "FOLDER",
                      .purpose = "the service's folder, such as services/web_check",
@@ -612,10 +696,9 @@ Command deploy_command() {
             "start an exclusive service elsewhere this long after its machine has died: 10s to 40s; half as "
             "long without a writer can stop it",
             "40s"},
-           {"--batch", "N|N%", "update this many nodes at a time", "25%"},
-           {"--max-failures", "N|N%", "stop and roll back when more than N nodes have failed", "0"},
-           {"--healthy-for", "DUR",
-            "how long the service must run on each node before the next batch of nodes is updated", "10s"},
+           rollout_batch_option,
+           rollout_failures_option,
+           rollout_health_option,
            {.names = "--no-rollback",
             .purpose = "if the rollout stops, leave the new version on the nodes that already have it"},
            {.names = "--replace",
@@ -632,7 +715,7 @@ Command deploy_command() {
                    "p2p_admin deploy services/billing --copies 1 --failover 10s",
                    "p2p_admin deploy services/web_check --canary --node web-1", "p2p_admin deploy ls",
                    "p2p_admin deploy rollback web_check"},
-      .subcommands = {ls, watch, rollback, rm},
+      .subcommands = {ls, watch, scale, rollback, rm},
       .description =
           "Installs the service on the selected nodes in batches, and removes it from all other nodes unless "
           "you pass --canary. Unless you select nodes, the service is installed on all nodes; if that widens "

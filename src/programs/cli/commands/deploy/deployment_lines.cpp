@@ -406,6 +406,21 @@ std::string trial_line(const Value& deployment) {
                      short_hash(deployment["package"]));
 }
 
+std::string same_version_line(const Value& plan) {
+  if (!plan["changes"].is_array() || plan["rollout"]["rolling_back"] == Value(true)) return {};
+  const auto copies = [](const Value& count) { return count.is_null() ? "not set" : cell_text(count); };
+  std::string text;
+  bool changes_selection = false;
+  for (const Value& row : plan["changes"].as_array()) {
+    const std::string member(string_or_empty(row["member"]));
+    if (member == "package" || member.starts_with("canaries.")) return {};
+    if (member == "copies") text = fmt::format("copies {} -> {}; ", copies(row["old"]), copies(row["new"]));
+    if (member.starts_with("select")) changes_selection = true;
+  }
+  if (changes_selection) text += "the selection of nodes changes; ";
+  return text.empty() ? text : text + "the version stays\n";
+}
+
 std::vector<std::string> pending_removals(const Value& deployment) {
   const std::vector<std::string> removed = removed_nodes(deployment);
   return nodes_where(deployment, [&](const Value& node) {

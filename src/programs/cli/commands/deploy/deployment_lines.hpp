@@ -66,6 +66,8 @@ class DeploymentLines {
 [[nodiscard]] std::string pending_line(const Value& deployment);
 /// A line if the version has not passed on any node yet, because they were off; otherwise empty.
 [[nodiscard]] std::string trial_line(const Value& deployment);
+/// "copies 1 -> 2; the version stays", for a dry run that changes the copies or the selection but no version; otherwise empty.
+[[nodiscard]] std::string same_version_line(const Value& plan);
 /// "2 nodes: web-1, web-2"
 [[nodiscard]] std::string counted_nodes(const std::vector<std::string>& names);
 
