@@ -66,17 +66,14 @@ RecentDeployment entry_for_row(const Deployment& row, const std::string& removed
   return entry;
 }
 
-/// `known`: the entry's error so far. A user's rollback replaces the rollout's own error by "by NAME".
+/// A user's rollback replaces the rollout's own error by "by NAME". The entry has both.
+std::string error_of_undone(const Rollout& rollout, const std::string& cause) {
+  return fmt::format("undone {}{}{}", rollout.error, cause.empty() ? "" : ", after: ", cause);
+}
+
+/// `known`: the entry's error so far. It stays if it already tells of the rollout's error.
 std::string error_of_rollout(const Rollout& rollout, const std::string& known) {
-  constexpr std::string_view undone = "undone ", separator = ", after: ";
-  if (rollout.error.starts_with("by ")) {
-    std::string cause = known;
-    if (known.starts_with(undone)) {
-      const std::size_t at = known.find(separator);
-      cause = at == known.npos ? "" : known.substr(at + separator.size());
-    }
-    return fmt::format("{}{}{}{}", undone, rollout.error, cause.empty() ? "" : separator, cause);
-  }
+  if (!rollout.error.empty() && known.starts_with(error_of_undone(rollout, ""))) return known;
   const auto failed = std::ranges::find(rollout.nodes, RolloutNode::Outcome::failed, &RolloutNode::outcome);
   if (!rollout.error.empty() || rollout.status != RolloutStatus::done || failed == rollout.nodes.end())
     return rollout.error;
@@ -183,7 +180,10 @@ void record_request(const Deployment* current, Deployment& next, const std::stri
   next.is_recent_cut = current != nullptr && current->is_recent_cut;
   // Undoing an unfinished rollout is the outcome of that one, and no new deployment.
   if (next.rollout.is_rolling_back) {
-    if (!entries.empty()) follow_rollout(entries.front(), next.rollout);
+    if (!entries.empty()) {
+      entries.front().error = error_of_undone(next.rollout, entries.front().error);
+      follow_rollout(entries.front(), next.rollout);
+    }
     return store_recent(entries, next);
   }
   std::string removed;

@@ -118,6 +118,13 @@ TEST(RecentDeployments, undoing_a_failed_rollout_keeps_its_error) {
   EXPECT_LE(error.size(), RecentDeployment::max_error);
 }
 
+TEST(RecentDeployments, the_words_of_an_error_do_not_make_it_a_rollback) {
+  RecordedService web;
+  ASSERT_TRUE(web.deploy('1', {.may_roll_back = false}));
+  web.stop("by now it has crashed");
+  EXPECT_EQ(web.entries().at(0).error, "by now it has crashed");
+}
+
 TEST(RecentDeployments, what_an_earlier_release_has_written_is_read_from_the_row) {
   RecordedService web;
   ASSERT_TRUE(web.deploy('1'));
