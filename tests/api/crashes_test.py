@@ -1,5 +1,6 @@
 """What the processes of a service use, and how they crash: /services/NAME/usage, /services/NAME/crashes and `crashes`."""
 
+import json
 import os
 import signal
 import unittest
@@ -21,6 +22,20 @@ class Run(BaseService):
     @service_method(public=True)
     async def quit(self) -> None:
         print("out of paper", flush=True)
+        os._exit(9)
+"""
+TALKATIVE = """
+import asyncio, logging, os
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    @service_method(public=True)
+    async def talk(self) -> None:
+        log = logging.getLogger("shop")
+        for number in range(9000):
+            log.warning("line %d", number)
+        log.warning("x" * (16 * 1024 - 11) + "\\na-long-secret")
+        await asyncio.sleep(3)  # the lines are sent in the background
         os._exit(9)
 """
 
@@ -117,6 +132,42 @@ class Crashes(unittest.TestCase):
         self.deploy(program(GREEDY, "limits.memory_mib = 100"))
         crash = until(self.crashes, "the crash", 60)[-1]
         self.assert_crash(crash, out_of_memory=True, signal=9, last_lines=["loading"])
+
+    def test_the_last_lines_of_a_flood_are_kept_and_a_secret_that_was_cut_is_masked(self) -> None:
+        write(secret := self.folders.home / "key", "a-long-secret")
+        with open(secret) as typed:
+            code, _, text = run_program(self.folders, "var", "set", "KEY", "--for", "shop", "--node", "web", "--yes", *self.at,
+                                        stdin=typed)
+        self.assertEqual(code, 0, text)
+        self.deploy({"main.py": TALKATIVE, "service.toml": 'vars = { KEY = "KEY" }'})
+        self.web.rpc("shop/talk")
+        lines = until(self.crashes, "the crash", 60)[0]["last_lines"]
+        self.assertEqual((lines[-3], lines[-1]), ("line 8999", "***"))
+
+    def test_the_text_of_an_application_does_not_make_it_out_of_memory(self) -> None:
+        failing = HOSTED + "\n    async def initialize(self):\n        raise OSError('the cache used too much memory')\n"
+        self.deploy({"main.py": failing}, works=False)
+        self.assertIn("used too much memory", self.crashes()[0]["reason"])
+        self.assert_crash(self.crashes()[0], out_of_memory=False)
+
+    def test_a_mistyped_name_is_an_error(self) -> None:
+        self.deploy(program(STEADY))
+        until(lambda: any(row["name"] == "shop" for row in self.ctl.get("/services").json["services"]), "ctl lists it", 60)
+        self.assertEqual(self.cli("crashes", "shop"), (0, "0 crashes of shop\n"))
+        code, text = self.cli("crashes", "shopp")
+        self.assertNotEqual(code, 0)
+        self.assertRegex(text, r"(?s)no service shopp.*did you mean shop")
+
+    def test_every_format_says_how_many_crashes_are_not_listed(self) -> None:
+        self.assertEqual(self.web.stop(), 0)
+        kept = {"folder": "shop", "number": 31, "at": "2026-01-01T00:00:00Z", "reason": "it exited"}
+        write(self.folders.state / f"nodes/{self.web.port}/crashes.json", json.dumps({"crashes": [kept]}))
+        (self.folders.state / f"nodes/{self.web.port}/crashes.json").chmod(0o600)
+        self.web.args[self.web.args.index("--port") + 1] = self.web.port
+        self.web.start()
+        until(self.crashes, "the node is back", 60)
+        for output in "table", "csv", "ndjson":
+            self.assertIn("that are not listed: 30\n", self.cli("crashes", "shop", "-o", output)[1])
 
     def test_usage_includes_child_processes(self) -> None:
         self.deploy(program(BUSY_CHILD))

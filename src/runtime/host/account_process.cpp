@@ -150,6 +150,7 @@ class AccountProcess::Impl {
   AccountFolders folders;
   Confinement confinement;
   std::string end_reason;
+  bool has_ended_out_of_memory = false;
   ProcessSample sample;
   std::int64_t new_memory_kills = 0;
 
@@ -247,14 +248,17 @@ class AccountProcess::Impl {
     result_.exit_code = static_cast<int>(message.number("status", 255));
     result_.signal = static_cast<int>(message.number("signal", NSIG));
     // A host that fails in another way has survived the kill. A shell exits with 128 plus its child's signal.
-    if (result_.signal == SIGKILL || result_.exit_code == 128 + SIGKILL || (!is_host_ && !result_.ok()))
+    if (result_.signal == SIGKILL || result_.exit_code == 128 + SIGKILL || (!is_host_ && !result_.ok())) {
       end_reason = memory_reason();
+      has_ended_out_of_memory = !end_reason.empty();
+    }
     unit_->expect_exit();
     finish();
   }
 
   void on_runner_lost() {
     std::string why = memory_reason();
+    has_ended_out_of_memory = !why.empty();
     kill(why.empty() ? "ended because its runner was killed; see: journalctl -u " + confinement.unit
                      : std::move(why));
   }
@@ -372,6 +376,7 @@ void AccountProcess::detach() { impl_->detach(); }
 const UnitRunner& AccountProcess::runner() const noexcept { return impl_->runner; }
 const std::string& AccountProcess::end_reason() const noexcept { return impl_->end_reason; }
 std::string AccountProcess::memory_reason() { return impl_->memory_reason(); }
+bool AccountProcess::has_ended_out_of_memory() const noexcept { return impl_->has_ended_out_of_memory; }
 const AccountFolders& AccountProcess::folders() const noexcept { return impl_->folders; }
 const Confinement& AccountProcess::confinement() const noexcept { return impl_->confinement; }
 const ProcessSample& AccountProcess::sample() const noexcept { return impl_->sample; }

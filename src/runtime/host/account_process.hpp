@@ -99,6 +99,8 @@ class AccountProcess {
   [[nodiscard]] const std::string& end_reason() const noexcept;
   /// The same for a process that the kernel has just killed at the limit of memory, before the command's end is reported.
   [[nodiscard]] std::string memory_reason();
+  /// Whether `end_reason` is the limit of memory.
+  [[nodiscard]] bool has_ended_out_of_memory() const noexcept;
   [[nodiscard]] const AccountFolders& folders() const noexcept;
   [[nodiscard]] const Confinement& confinement() const noexcept;
   /// The latest measurement; there is one each second.

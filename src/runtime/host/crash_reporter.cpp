@@ -6,13 +6,15 @@
 #include "base/log/log_line.hpp"
 #include "base/secrets/known_secrets.hpp"
 #include "base/text/readable_output.hpp"
-#include "host/group_usage.hpp"
 
 namespace p2p {
 namespace {
 
 /// Masks twice, because a colour code may divide a secret, and a secret may contain one.
+/// A text of the size at which the SDKs cut a message may end within a secret.
 std::string masked_crash_text(std::string_view text) {
+  if (text.size() >= CrashReporter::cut_message_bytes)
+    return masked_cut_text(without_terminal_codes(masked_cut_text(text)));
   return masked_text(without_terminal_codes(masked_text(std::string(text))));
 }
 
@@ -52,7 +54,7 @@ void CrashReporter::report(std::string_view reason, ProcessExit exit) {
                      .package = watch_->package_of(folder_, content_),
                      .reason = printable_crash_line(masked_crash_text(reason), max_reason_bytes),
                      .was_starting = is_starting_,
-                     .is_out_of_memory = reason.contains(too_much_memory),
+                     .is_out_of_memory = is_out_of_memory_,
                      .exit = exit};
   for (const std::string& line : std::exchange(lines_, {}))
     crash.last_lines.push_back(printable_crash_line(line, max_line_bytes));

@@ -17,6 +17,7 @@ namespace p2p {
 class CrashReporter {
  public:
   static constexpr std::size_t max_lines = 24, max_line_bytes = 300, max_reason_bytes = 1000;
+  static constexpr std::size_t cut_message_bytes = std::size_t{16} << 10;  ///< LONGEST in the Python SDK
 
   /// Without `watch` it does nothing. `content` is the hash of the version.
   CrashReporter(std::shared_ptr<ProcessWatch> watch, std::string folder, std::string content)
@@ -28,6 +29,8 @@ class CrashReporter {
   void use_excerpt(std::string_view text);
   /// Its start has succeeded.
   void note_ready() noexcept { is_starting_ = false; }
+  /// The node or the kernel has killed it at its limit of memory.
+  void note_out_of_memory() noexcept { is_out_of_memory_ = true; }
   /// The node ends the process on purpose.
   void cancel() noexcept { is_done_ = true; }
   void report(std::string_view reason, ProcessExit exit = {});
@@ -36,7 +39,7 @@ class CrashReporter {
   const std::shared_ptr<ProcessWatch> watch_;
   const std::string folder_, content_;
   std::deque<std::string> lines_;
-  bool is_starting_ = true, is_done_ = false;
+  bool is_starting_ = true, is_done_ = false, is_out_of_memory_ = false;
 };
 
 }  // namespace p2p

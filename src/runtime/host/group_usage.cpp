@@ -138,7 +138,9 @@ bool ResourceLimiter::is_exceeded_too_long(bool breached, Instant& since, Instan
 
 std::string ResourceLimiter::check(const GroupUsage& usage, Instant now) {
   const std::int64_t memory = usage.resident_bytes / mib;
-  if (is_exceeded_too_long(limits_.memory_mib > 0 && memory > limits_.memory_mib, memory_since_, now))
+  is_memory_exceeded_ =
+      is_exceeded_too_long(limits_.memory_mib > 0 && memory > limits_.memory_mib, memory_since_, now);
+  if (is_memory_exceeded_)
     return fmt::format("{}: {} MiB, the limit is {} (limits.memory_mib in service.toml)", too_much_memory,
                        memory, limits_.memory_mib);
   if (is_exceeded_too_long(limits_.processes > 0 && usage.processes > limits_.processes, processes_since_,

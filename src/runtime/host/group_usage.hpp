@@ -52,6 +52,8 @@ class ResourceLimiter {
   /// Why the processes must be stopped: "used too much memory: 612 MiB, the limit is 512"; empty within the
   /// limits.
   [[nodiscard]] std::string check(const GroupUsage& usage, Instant now);
+  /// Whether the reason of the last check was the limit of memory.
+  [[nodiscard]] bool is_memory_exceeded() const noexcept { return is_memory_exceeded_; }
 
  private:
   /// Whether a limit has been exceeded for `breach_time`.
@@ -60,6 +62,7 @@ class ResourceLimiter {
   ProcessSettings::Limits limits_;
   Instant memory_since_{}, processes_since_{}, tasks_since_{}, cpu_since_{};
   std::chrono::nanoseconds cpu_then_{0};
+  bool is_memory_exceeded_ = false;
 };
 
 }  // namespace p2p

@@ -170,13 +170,21 @@ void HostProcess::on_exit(const ChildResult& result) {
   else if (!result.not_started)
     exit_.status = result.exit_code;
   if (fence_) std::exchange(fence_, {})->remove(this);
-  if (unit_ && why_.empty()) why_ = unit_->end_reason();
+  if (unit_ && why_.empty()) {
+    why_ = unit_->end_reason();
+    is_out_of_memory_ = unit_->has_ended_out_of_memory();
+  }
   output_.finish();
   errors_.finish();
   remember_line({});  // discards an old line
   log_dropped_lines();
   std::exchange(ended_, {})(why_.empty() ? exit_text(result) : why_,
                             std::move(last_line_));  // may destroy this
+}
+
+bool HostProcess::is_out_of_memory() {
+  const bool is_running = static_cast<bool>(ended_);
+  return is_out_of_memory_ || (is_running && why_.empty() && unit_ && !unit_->memory_reason().empty());
 }
 
 void HostProcess::log_dropped_lines() {
@@ -204,7 +212,10 @@ void HostProcess::check_limits() {
           if (alive.expired()) return;
           is_measuring_ = false;
           sample_ = {loop_.clock().now(), usage.cpu, usage.resident_bytes};
-          if (std::string why = guard_.check(usage, loop_.clock().now()); !why.empty()) kill(std::move(why));
+          std::string why = guard_.check(usage, loop_.clock().now());
+          if (why.empty()) return;
+          if (why_.empty()) is_out_of_memory_ = guard_.is_memory_exceeded();
+          kill(std::move(why));
         });
       });
   if (!accepted) is_measuring_ = false;

@@ -55,6 +55,8 @@ class HostProcess {
   [[nodiscard]] bool knows_reason() const noexcept { return !why_.empty(); }
   /// Why the node or a limit is ending it, before `ended` is called; otherwise empty.
   [[nodiscard]] std::string reason_so_far() { return why_.empty() && unit_ ? unit_->memory_reason() : why_; }
+  /// Whether the node or the kernel is ending it, or has ended it, at its limit of memory.
+  [[nodiscard]] bool is_out_of_memory();
   /// Whether it has ended because its unit did not find the program.
   [[nodiscard]] bool lacks_program() const noexcept { return lacks_program_; }
   /// Checks the limits; call it once per second.
@@ -108,7 +110,7 @@ class HostProcess {
   std::uint64_t lines_dropped_ = 0;
   Instant lines_counted_at_{};
   std::shared_ptr<const void> alive_ = std::make_shared<int>();
-  bool lacks_program_ = false;
+  bool lacks_program_ = false, is_out_of_memory_ = false;
 };
 
 }  // namespace p2p

@@ -527,6 +527,7 @@ void ServiceHost::note_program_failure(const Value& params) {
   // The runner sees a kill, but does not know its reason.
   std::string why = was_ended_by_node_ ? exit_reason_ : std::string();
   if (process_ != nullptr) why = process_->reason_so_far();
+  if (process_ != nullptr && process_->is_out_of_memory()) crash_.note_out_of_memory();
   crash_.report(why.empty() ? program_cause_ : "it " + why, exit_);
 }
 
@@ -602,9 +603,10 @@ void ServiceHost::write_log(const Value& params) {
   }
   // A line that the service's own settings ask for is written like its output.
   const bool is_wanted = params["wanted"] == Value(true) && log_.enabled(LogLevel::info);
-  if (!message.is_string() || !(is_wanted || log_.enabled(level)) ||
-      (process_ != nullptr && !process_->may_log()))
-    return;
+  if (!message.is_string() || !(is_wanted || log_.enabled(level))) return;
+  // A crash shows the last lines, also those that the log drops.
+  crash_.add_output(message.as_string());
+  if (process_ != nullptr && !process_->may_log()) return log_traceback(params);
   LogTrace trace;
   if (parent.kind() == Value::Kind::integer)
     if (const auto call = calls_.find(parent.as_int()); call != calls_.end())
@@ -614,7 +616,6 @@ void ServiceHost::write_log(const Value& params) {
   if (fields.is_object())
     for (const Member& field : fields.as_object())
       if (log_fields.size() < 32) log_fields.push_back({field.first, field.second});
-  crash_.add_output(message.as_string());
   log_.write_line(level, logger, message.as_string(), log_fields.data(), log_fields.size());
   log_traceback(params);
 }
@@ -695,6 +696,7 @@ void ServiceHost::on_exit(std::string why, const std::string& last_line) {
   const SecretScope secrets(launch_.folder);
   mark_.reset();
   was_ended_by_node_ = process_->knows_reason();
+  if (process_->is_out_of_memory()) crash_.note_out_of_memory();
   if (program_failure_.empty() || was_ended_by_node_)
     exit_ = process_->exit();  // otherwise this is only the exit of its runner
   process_->on_line = nullptr;

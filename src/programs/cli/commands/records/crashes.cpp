@@ -68,10 +68,17 @@ Result<int> show_crashes(const Invocation& args, CliContext& cli, NodeSession& s
         found.error().with("hint", "the connected node runs an earlier release, which records no crashes"));
   if (!found) return fail(found.error());
   if ((*found)["nodes"].size() == 0) return fail(no_node_matches());
-  if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide)
+  if ((*found)["crashes"].size() == 0)  // a removed service may have crashes
+    if (auto known = find_logging_service(session.client(), args.text("NAME")); !known)
+      return fail(known.error());
+  const bool is_text = cli.output == OutputFormat::table || cli.output == OutputFormat::wide;
+  if (is_text)
     cli.terminal.out(crashes_text(*found, cli.clock.wall()));
   else
     print_list(cli, crash_list, *found);
+  const bool has_count = is_text || cli.output == OutputFormat::json || cli.output == OutputFormat::yaml;
+  if (!has_count && (*found)["omitted"] != Value(0))
+    cli.terminal.err("older crashes that are not listed: " + cell_text((*found)["omitted"]) + '\n');
   const std::string missing = nodes_without_crashes_text((*found)["nodes"]);
   if (missing.empty()) return 0;
   cli.terminal.err(missing.substr(1) + '\n');

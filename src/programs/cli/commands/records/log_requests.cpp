@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "cli/connection/hints.hpp"
 #include "client/own_token.hpp"
 #include "client/response_error.hpp"
 
@@ -80,6 +81,13 @@ Result<int> follow_log_rows(const Invocation& args, CliContext& cli, NodeSession
       Errc::node_unreachable,
       session.client().address() +
           " ended the stream: the node was stopped, or your access token has expired; run the command again");
+}
+
+/// A deployed service may be starting, or have failed everywhere, and its log matters most then.
+Result<void> find_logging_service(P2PClient& client, const std::string& service) {
+  Result<void> found = find_service(client, service);
+  if (!found && client.get("/deployments/" + percent_encoded(service))) return {};
+  return found;
 }
 
 Error no_node_matches() {

@@ -21,6 +21,8 @@ inline constexpr std::int64_t max_log_lines = 10'000, default_log_lines = 100;
                                           const std::function<void(const Value& row)>& show);
 
 [[nodiscard]] Error no_node_matches();
+/// Fails, with a suggestion, if no such service runs or is deployed.
+[[nodiscard]] Result<void> find_logging_service(P2PClient& client, const std::string& service);
 
 /// Whether `logs` was given an option that selects the journal.
 [[nodiscard]] bool asks_for_journal(const Invocation& args);

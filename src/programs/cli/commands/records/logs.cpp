@@ -269,13 +269,6 @@ Result<int> follow_one(const Invocation& args, CliContext& cli, P2PClient& clien
   return follow_logs(args, cli, **session, "/logs");
 }
 
-/// A deployed service may be starting, or have failed everywhere, and its log matters most then.
-Result<void> find_logging_service(P2PClient& client, const std::string& service) {
-  Result<void> found = find_service(client, service);
-  if (!found && client.get("/deployments/" + percent_encoded(service))) return {};
-  return found;
-}
-
 /// `service`: must exist; empty: any.
 Result<int> follow(const Invocation& args, CliContext& cli, NodeSession& session,
                    const std::string& service) {
