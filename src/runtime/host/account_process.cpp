@@ -287,8 +287,10 @@ class AccountProcess::Impl {
                            .resident_bytes = message.number("memory_bytes", INT64_MAX),
                            .cpu = std::chrono::milliseconds(message.number("cpu_ms", max_runner_cpu_ms)),
                            .tasks = message.number("tasks")};
-    if (std::string why = limiter_.check(usage, loop_.clock().now()); !why.empty())
+    if (std::string why = limiter_.check(usage, loop_.clock().now()); !why.empty()) {
+      has_ended_out_of_memory = limiter_.is_memory_exceeded();
       return kill(std::move(why));
+    }
     if (std::exchange(is_reading_cgroup_, true)) return;
     run_on_pool(
         loop_, alive_, [group = cgroup_] { return std::pair(group.memory_bytes(), group.memory_kills()); },
