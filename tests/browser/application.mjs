@@ -16,7 +16,7 @@ test('a crash appears with its version, exit status and last lines, and is marke
   await crash.locator('pre').getByText("KeyError: '<b>vat</b>'").waitFor();
   assert.match(await crash.innerText(), new RegExp(`${current}.*Last lines on web-1`, 's'));
   const [newest, oldest] = await region(page, 'Deployments').getByRole('listitem').allInnerTexts();
-  assert.match(newest, new RegExp(`${current}.*done.*1 crash.*git ${commit.slice(0, 7)}`, 's'));
+  assert.match(newest, new RegExp(`${current}.*done.*1 crash.*git ${commit.slice(0, 10)}`, 's'));
   assert.match(oldest, new RegExp(previous));
   await row(region(page, 'Copies'), 'web-2').getByText(current).waitFor();
   await page.locator('.marks').getByText('2 deployments').waitFor();
@@ -73,10 +73,10 @@ test('a restart concerns only the chosen copy', async () => {
   await close(page);
 });
 
-test('the number of copies changes after its plan, and a rollback restores it', async () => {
+test('the number of copies changes after its plan, and a rollback then returns to the previous version', async () => {
   const page = await open('services/shop');
   const dialog = page.getByRole('dialog');
-  const [current] = await hashes(page);
+  const [current, previous] = await hashes(page);
   await action(page, 'Change copies').click();
   await dialog.getByLabel('Number of copies').fill('1');
   await button(dialog, 'Show the plan').click();
@@ -88,23 +88,65 @@ test('the number of copies changes after its plan, and a rollback restores it', 
   assert.deepEqual(await versions(page), [2]);
 
   await action(page, 'Roll back').click();
-  assert.match(await dialog.locator('.plan').innerText(), new RegExp(`Version\\s+${current}\\s+Copies\\s+1 →.*2.*Starts on`, 's'));
+  await dialog.getByText(`from version ${current} to version ${previous}.`).waitFor();
+  assert.match(await dialog.locator('.plan').innerText(), new RegExp(`Version\\s+${current} →.*${previous}\\s+Copies\\s+1 →.*2.*Starts on`, 's'));
+  await checkLook(page, 'application-rollback');
   await confirm(page, 'Roll back');
-  await rollout(page).getByText(`Version ${current} runs in all 2 copies.`).waitFor();
-  assert.deepEqual(await versions(page), [2, 2]);
+  await rollout(page).getByText(`Version ${previous} runs in all 2 copies.`).waitFor();
+  assert.deepEqual(await versions(page), [1, 1]);
   await close(page);
 });
 
-test('a plan is not carried out after somebody else has changed the deployment', async () => {
+/** Returns when the rollout has ended. `package` is a whole hash. */
+async function deploy(page, members) {
+  await api(page, 'POST', '/deployments', { service: 'shop', same_nodes: true, copies: 2, healthy_for_ms: 0, ...members });
+  while ((await api(page, 'GET', '/deployments/shop')).rollout.status === 'running') await page.waitForTimeout(200);
+}
+
+test('each kept version has one button that returns to it, and an outdated plan is not carried out', async () => {
   const page = await open('services/shop');
-  await action(page, 'Roll back').click();
-  await page.getByRole('dialog').getByText('Batches').waitFor();
-  const before = await api(page, 'GET', '/deployments/shop');
-  await api(page, 'POST', '/deployments', { service: 'shop', package: before.package, same_nodes: true, replace_after_ms: 60_000, healthy_for_ms: 0 });
-  await button(page.getByRole('dialog'), 'Roll back').click();
-  await page.getByRole('dialog').getByText('Nothing was rolled back').waitFor();
-  await rollout(page).getByText('runs in all 2 copies').waitFor();
+  const dialog = page.getByRole('dialog');
+  const { package: first, recent } = await api(page, 'GET', '/deployments/shop');
+  const second = recent.find((one) => one.package !== first).package;
+  await deploy(page, { package: second });
+  await page.reload();
+  const back = button(region(page, 'Deployments'), 'Roll back to this version');
+  await back.click(); // fails if there are several
+  await dialog.getByText(`--to ${first.slice(0, 7)}`).waitFor();
+  await deploy(page, { package: second, replace_after_ms: 60_000 });
+  await button(dialog, 'Roll back').click();
+  await dialog.getByText('Nothing was rolled back').waitFor();
   assert.deepEqual(await versions(page), [2, 2]);
+
+  await button(dialog, 'Cancel').click();
+  await back.click();
+  await confirm(page, 'Roll back');
+  await rollout(page).getByText(`Version ${first.slice(0, 7)} runs in all 2 copies.`).waitFor();
+  assert.deepEqual(await versions(page), [1, 1]);
+  await close(page);
+});
+
+test('a version on trial is not done, and lists that are cut say so', async () => {
+  const page = await open('settings');
+  const [deployment, list] = [await api(page, 'GET', '/deployments/shop'), await api(page, 'GET', '/services/shop/crashes')];
+  const [newest] = deployment.recent;
+  Object.assign(deployment, { recent: [{ ...newest, on_trial: true }], recent_is_cut: true });
+  deployment.rollout.on_trial = true;
+  const crash = { ...list.crashes[0], package: newest.package, at: new Date().toISOString(), reason: 'no `vat` column' };
+  Object.assign(list, { crashes: [{ ...crash, number: 31 }, { ...crash, number: 30 }], omitted: 29 });
+  await page.route('**/deployments/shop', (route) => route.fulfill({ json: deployment }));
+  await page.route('**/services/shop/crashes', (route) => route.fulfill({ json: list }));
+  await page.go('services/shop');
+  await rollout(page).getByText(`Version ${newest.package.slice(0, 7)} is on trial.`).waitFor();
+  const history = region(page, 'Deployments');
+  await history.getByText('2+ crashes').waitFor();
+  assert.equal(await history.locator('.status.warn').innerText(), 'on trial');
+  await history.getByText('Older deployments were dropped').waitFor();
+  for (const text of ['2+ times', 'no `vat` column']) await region(page, 'Crashes').getByText(text).waitFor();
+  for (const text of ['1+ deployments', '2+ crashes']) await page.locator('.marks').getByText(text).waitFor();
+  await checkLook(page, 'application-trial');
+  await page.go('deployments/shop');
+  await page.getByRole('heading', { name: 'shop on trial' }).waitFor();
   await close(page);
 });
 
@@ -130,7 +172,13 @@ test('more copies than machines are no success, and a machine that is off is nam
   await rollout(page).getByText('not every node is as it should be').waitFor();
   assert.equal((await api(page, 'GET', '/deployments/shop')).copies.running, 2);
   process.kill(Number(workerPid));
-  await region(page, 'Crashes').getByText(/No data from web-2: the machine is off/).waitFor();
+  const off = page.getByText(/(No data from|machines are off).* web-2/);
+  await off.first().waitFor();
+  await page.reload();
+  await page.getByText('some nodes did not report').waitFor();
+  await region(page, 'Log lines').locator('.line').first().waitFor();
+  await region(page, 'Copies').first().waitFor();
+  assert.equal(await off.count(), 1);
   await checkLook(page, 'application-off');
   await close(page);
 });

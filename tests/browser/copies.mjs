@@ -41,6 +41,8 @@ test('an unhealthy copy shows its reason with its failing timers and methods', a
     await page.go('services/greeter');
     await page.getByText(/no <b>database<\/b>\s.*: sync\s.*: greet/).waitFor();
     await page.getByText('web-9').waitFor();
+    assert.equal(await page.locator('.note', { hasText: 'web-9' }).count(), 0, 'a machine without a copy gets no warning');
+    assert.ok((await page.locator('tr.detail td').boundingBox()).width > 900, 'the reason has the width of the table');
     await checkLook(page, `copies-${colorScheme}`);
     await close(page);
   }

@@ -78,6 +78,20 @@ test('problems with one cause share a row, which can show them all', async () =>
   await close(page);
 });
 
+test('on a phone, the picture follows the worst problem on the first screen, and names stay whole', async () => {
+  const name = 'payment_reconciliation';
+  const codes = ['service_unhealthy', 'service_failed', 'copies_missing', 'method_failing', 'timer_failing'];
+  const page = await openCluster([machine('web-1', [name])], codes.map((code, n) => problem(code, `service-${n}`, ['web-1'], `service-${n} on web-1: no database`)), { viewport: { width: 390, height: 664 } });
+  await assertOnFirstScreen(page, page.locator('.tile h3'));
+  const { height } = await page.locator('.service-list').getByRole('link', { name }).boundingBox();
+  assert.ok(height < 30, 'the name has one line');
+  await checkAll(page, 'overview-phone');
+  await page.setViewportSize({ width: 390, height: 664 });
+  await button(page, 'and 4 more').click();
+  assert.equal(await rows(page).count(), 5);
+  await close(page);
+});
+
 const fifty = Array.from({ length: 50 }, (_, n) => `service-${n}`);
 
 test('one unhealthy copy among 10,000 is on the first screen, and equal machines share a tile', async () => {

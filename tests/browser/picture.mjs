@@ -3,11 +3,12 @@ import { chromium } from 'playwright-core';
 
 const [url, folder] = process.argv.slice(2);
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--no-sandbox'] });
-for (const colorScheme of ['light', 'dark']) {
+async function take(colorScheme) {
   const page = await browser.newPage({ colorScheme, locale: 'en-GB', viewport: { width: 1280, height: 900 } });
   await page.goto(`${url}/ui/`);
   await page.getByText(/unhealthy/).first().waitFor();
-  await page.waitForTimeout(30_000); // so that the chart has a line
+  await page.waitForTimeout(120_000); // so that the chart is full
   await page.screenshot({ path: `${folder}/dashboard-${colorScheme}.png` });
 }
+await Promise.all(['light', 'dark'].map(take));
 await browser.close();

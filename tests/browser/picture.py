@@ -1,6 +1,8 @@
 """Makes the pictures of the dashboard in docs/ anew: six nodes with a small shop, one of whose copies is unhealthy.
 
     tests/run.py tests/browser/picture.py
+
+Run it on a machine with systemd. Elsewhere the picture says that the failed units are not known.
 """
 
 import contextlib
@@ -10,6 +12,7 @@ import subprocess
 import threading
 from collections.abc import Iterator
 
+from browser_kit import SYSTEMCTL
 from testbed import npm_packages
 from testbed.local.node import Folders, Node
 from testbed.wire import until
@@ -43,7 +46,8 @@ def start_node(folders: Folders, name: str, coordinator: Node | None) -> Node:
         (services / service / "main.py").write_text(SERVICE.format(name=service))
     place = ["--state-dir", folders.state, "--services-dir", services, "--node-id", name]
     seed = ["--coord", f"127.0.0.1:{coordinator.port}"] if coordinator else []
-    env = {"REDIS_URL": "", "P2P_SERVICES_HEALTH_INTERVAL": "3s", "P2P_FACTS_DISK_FULL_PERCENT": "0"}
+    env = {"REDIS_URL": "", "P2P_SERVICES_HEALTH_INTERVAL": "3s", "P2P_FACTS_DISK_FULL_PERCENT": "0",
+           "PATH": f"{SYSTEMCTL}:{os.environ['PATH']}"}
     return Node("worker" if coordinator else "coordinator", folders=folders, args=[*place, *seed], flags=False, env=env)
 
 

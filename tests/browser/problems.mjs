@@ -105,7 +105,8 @@ test('a reload that fails or does not help is no repair, and a rollback is', asy
   await problems(page).getByText(/2 of 2 copies.*wrong totals/).waitFor();
   assert.equal(await page.evaluate(() => window.claimedEnd), false);
 
-  await act(page, 'Roll back');
+  await button(page, 'Roll back').click(); // fails if the problem adds a second one
+  await button(page.getByRole('dialog'), 'Roll back').click();
   await ended(page).waitFor();
   for (const node of ['ctl', 'web-1']) assert.equal(readFileSync(`${folder}/connection-${node}`, 'utf8'), 'one');
   await close(page);

@@ -5,6 +5,8 @@ export type DeployedNode = Deployment['nodes'][number];
 export type Deployment = Schemas['Deployment'];
 
 export const shortHash = (hash: string | null | undefined): string => hash?.slice(0, 7) ?? '–';
+/** Longer than a version's name, so that the two do not look alike. */
+export const shortCommit = (commit: string): string => commit.slice(0, 10);
 export const isRolling = (deployment: Deployment): boolean => deployment.rollout.status === 'running';
 /** A rollback then returns each node to what it had. */
 export const isUnfinished = (deployment: Deployment): boolean => isRolling(deployment) || deployment.rollout.status === 'failed';
@@ -13,6 +15,7 @@ export const isUnfinished = (deployment: Deployment): boolean => isRolling(deplo
 export function statusOf(deployment: Deployment): string {
   if (deployment.rollout.status !== 'done') return deployment.rollout.status;
   if (deployment.package === null) return 'removed';
+  if (deployment.rollout.on_trial) return 'on_trial';
   const { n, total } = copyCount(deployment);
   return n < total || unready(deployment).length > 0 ? 'degraded' : 'done';
 }

@@ -1,35 +1,103 @@
-// The log of all nodes as it goes on. After a broken connection it continues where it was: lines that came before are
-// recognised by their position.
-import { lines, send } from './api.ts';
-import type { LogLine } from './model.ts';
+// The lines of the cluster's log that match a filter, and those that follow. The nodes search, so a match may be older than the lines that were shown.
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+import { get, lines as rowsOf, query, type Schemas, send, unlessSilent } from './api.ts';
+import type { Account, LogLine } from './model.ts';
 
 export type Entry = LogLine & { dropped?: number };
 
-const pause = 2000;
-const remembered = 2000;
+const longestTail = 10_000; // that a node accepts
+const reconnectPause = 2000;
+const drawInterval = 250;
 
-export async function followLog(known: Entry[], add: (entry: Entry) => void, signal: AbortSignal): Promise<void> {
-  const seen = known.slice(-remembered).map((line) => line.node + line.position);
-  let since = known.at(-1)?.timestamp ?? new Date().toISOString();
-  while (!signal.aborted) {
-    try {
-      const path = `/cluster/logs?follow=1&level=debug&tail=1000&since=${encodeURIComponent(since)}`;
-      const response = await send('GET', path, undefined, { signal, headers: { Accept: 'application/x-ndjson' } });
-      for await (const line of lines(response)) {
-        const entry = line as unknown as Entry;
-        const id = entry.node + entry.position;
-        if (entry.message === undefined && !entry.dropped) continue;
-        if (entry.message !== undefined) {
-          if (seen.includes(id)) continue;
-          seen.push(id);
-          if (seen.length > 2 * remembered) seen.splice(0, remembered);
-          since = entry.timestamp;
-        }
-        add(entry);
-      }
-    } catch {
-      // the connection ended, or the node is not there
-    }
-    await new Promise((resolve) => setTimeout(resolve, pause));
+type Page = Schemas['ClusterLogPage'];
+export interface Log {
+  /** Null until the first page has arrived. */
+  lines: Entry[] | null;
+  nodes: Account[];
+  /** For the page before the first line. */
+  cursor: string | null;
+  /** Older lines have made room for new ones. */
+  isCut: boolean;
+  /** How many lines have followed the first page. */
+  added: number;
+  error: unknown;
+}
+
+const unread: Log = { lines: null, nodes: [], cursor: null, isCut: false, added: 0, error: null };
+const idOf = (line: Entry) => line.node + line.position;
+
+/** `rows` are lines, notes of dropped lines, and the outcomes of nodes. A new connection repeats some lines. */
+export function withRows(log: Log, rows: (Entry | Account)[], mostLines: number): Log {
+  const lines = [...(log.lines ?? [])];
+  const known = new Set(lines.map(idOf));
+  const nodes = new Map(log.nodes.map((node) => [node.node_id, node]));
+  for (const row of rows as (Entry & Partial<Account>)[]) {
+    if (row.outcome) nodes.set(row.node, { ...row, node_id: row.node, outcome: row.outcome });
+    else if (row.dropped || (row.message !== undefined && !known.has(idOf(row)))) lines.push(row);
+    known.add(idOf(row));
   }
+  const isCut = log.isCut || lines.length > mostLines;
+  const added = log.added + lines.length - (log.lines?.length ?? 0);
+  return { lines: lines.slice(-mostLines), nodes: [...nodes.values()], cursor: isCut ? null : log.cursor, isCut, added, error: null };
+}
+
+/** `page` lines are read at a time, and `mostLines` are kept. */
+export function useLog(filter: Record<string, string>, follows: boolean, { page, mostLines }: { page: number; mostLines: number }): Log & { showEarlier: () => void } {
+  const target = `/cluster/logs?${query(filter)}`;
+  const [log, setLog] = useState(unread);
+  const latest = useRef({ target, log });
+  latest.current = { target, log };
+  const fail = (error: unknown) => setLog((before) => ({ ...before, error }));
+
+  useEffect(() => {
+    const stop = new AbortController();
+    setLog(unread);
+    const load = (): void =>
+      void get<Page>(`${target}&limit=${page}`, { signal: stop.signal }).then(
+        (first) => setLog({ ...unread, lines: first.logs, nodes: first.nodes, cursor: first.next_cursor }),
+        (error: unknown) => {
+          if (stop.signal.aborted) return;
+          fail(error);
+          setTimeout(load, 5 * reconnectPause);
+        },
+      );
+    load();
+    return () => stop.abort();
+  }, [target]);
+
+  const isLoaded = log.lines !== null;
+  useEffect(() => {
+    if (!follows || !isLoaded) return;
+    const stop = new AbortController();
+    let arrived: Entry[] = [];
+    const timer = setInterval(() => {
+      const rows = arrived;
+      arrived = [];
+      if (rows.length > 0) setLog((before) => withRows(before, rows, mostLines));
+    }, drawInterval);
+    const read = async (signal: AbortSignal, heard: () => void) => {
+      const since = latest.current.log.lines?.findLast((line) => line.timestamp)?.timestamp ?? '';
+      const response = await send('GET', `${target}&${query({ follow: '1', tail: String(Math.min(mostLines + 1, longestTail)), since })}`, undefined, { signal, headers: { Accept: 'application/x-ndjson' } });
+      fail(null);
+      for await (const row of rowsOf(response, false, heard)) arrived.push(row as unknown as Entry);
+    };
+    void (async () => {
+      while (!stop.signal.aborted) {
+        await unlessSilent(read, stop.signal).catch((error: unknown) => stop.signal.aborted || fail(error));
+        await new Promise((resolve) => setTimeout(resolve, reconnectPause));
+      }
+    })();
+    return () => {
+      stop.abort();
+      clearInterval(timer);
+    };
+  }, [target, follows, isLoaded]);
+
+  const showEarlier = () =>
+    void get<Page>(`${target}&${query({ limit: String(page), cursor: log.cursor ?? '' })}`).then((more) => {
+      if (latest.current.target !== target) return;
+      setLog((before) => (before.cursor === log.cursor ? { ...before, lines: [...more.logs, ...(before.lines ?? [])], cursor: more.next_cursor } : before));
+    }, fail);
+  return { ...log, showEarlier };
 }

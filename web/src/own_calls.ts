@@ -4,6 +4,7 @@ import { effect, signal } from '@preact/signals';
 import { get, type Schemas } from './api.ts';
 import type { Parameters } from './call.ts';
 import { jsonText, parseExact } from './exact_json.ts';
+import { forgetAtLogout } from './live.ts';
 import { session } from './session.ts';
 
 export interface PastCall {
@@ -24,6 +25,7 @@ const none: Memory = { favourites: [], calls: [] };
 
 const place = signal(''); // in the browser's storage; empty: the cluster is not known yet
 export const memory = signal<Memory>(none);
+forgetAtLogout(place, memory);
 
 function read(): Memory {
   try {

@@ -97,6 +97,7 @@ export type Quorum = NonNullable<Schemas['listCoordinators']['quorum']>;
 
 /** Null with fewer than three coordinators. */
 export const quorum = signal<Quorum | null>(null);
+forgetAtLogout(quorum);
 const mayHaveQuorum = computed(() => (nodes.value ?? []).filter((node) => node.role === 'coordinator').length > 2);
 
 async function loadQuorum(): Promise<void> {

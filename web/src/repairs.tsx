@@ -1,6 +1,5 @@
 // The changes that help with a problem. Each asks first, and passes a sentence about what has happened to `done`.
 import { ApiError, path, post, query, type Schemas } from './api.ts';
-import { type Deployment, isUnfinished, shortHash } from './deployments.ts';
 import { type Plan, startJob } from './jobs.ts';
 import { reloadServices } from './live.ts';
 import { ask } from './parts/dialog.tsx';
@@ -17,9 +16,6 @@ const t = texts({
     disableEffect: 'The service will stop, and its methods will be unavailable until you enable it.',
     reloadDone: 'Reloaded {service} on {nodes}.', enableDone: 'Enabled {service} on {nodes}.', disableDone: 'Disabled {service} on {nodes}.',
     partly: 'It succeeded on {n} of {total}', unlisted: 'the node is not available',
-    backEffect: 'These nodes will return from version {version} to version {before}.', stopEffect: 'The rollout will stop, and these nodes will return to their previous state.',
-    loses: 'This rollout removes the service from {nodes}.', backDone: 'The rollback of {service} has started.',
-    backBatch: 'Nodes per batch, such as 1 or 25%', backSteps: { one: 'now {n} batch', other: 'now {n} batches' },
     resumeEffect: 'These nodes will accept calls again.', resumeDone: 'Resumed {nodes}.',
     retryEffect: 'The runbook will run where this run has not succeeded. The problem stays until you dismiss it, or the next scheduled run succeeds.',
     nothing: 'There is nothing to retry', unknown: 'The outcome is unknown on {nodes}; open the job to retry it there.',
@@ -33,9 +29,6 @@ const t = texts({
     disableEffect: 'Сервис остановится, его методы нельзя будет вызвать, пока его не включат.',
     reloadDone: 'Сервис {service} перезагружен на {nodes}.', enableDone: 'Сервис {service} включён на {nodes}.', disableDone: 'Сервис {service} отключён на {nodes}.',
     partly: 'Выполнено на {n} из {total}', unlisted: 'узел недоступен',
-    backEffect: 'На этих узлах снова заработает {before} вместо {version}.', stopEffect: 'Раскатка остановится, и эти узлы вернутся к тому, что у них было.',
-    loses: 'Сервис будет удалён с узлов: {nodes}.', backDone: 'Возврат {service} к прежней версии начался.',
-    backBatch: 'Узлов за шаг, например 1 или 25%', backSteps: { one: 'сейчас {n} шаг', few: 'сейчас {n} шага', many: 'сейчас {n} шагов', other: 'сейчас {n} шага' },
     resumeEffect: 'Эти узлы снова будут принимать вызовы.', resumeDone: 'Возвращены в работу: {nodes}.',
     retryEffect: 'Сценарий выполнится там, где этот запуск не удался. Проблема останется, пока вы её не снимете или не пройдёт следующий запуск по расписанию.',
     nothing: 'Повторять нечего', unknown: 'Результат неизвестен на {nodes}; чтобы повторить там, откройте задание.',
@@ -69,34 +62,6 @@ export function commandService(what: ServiceCommand, service: string, nodes: str
   };
   if (what === 'disable') void askWithImpact({ ...act, verb: 'POST', target, body: {}, done: conclude });
   else ask({ ...act, run: () => post<Schemas['NodeResults']>(target).then(conclude) });
-}
-
-export async function rollBack(deployment: Deployment, done: Done, batch = ''): Promise<void> {
-  const { service, rollout } = deployment;
-  const target = path`/deployments/${service}/rollback`;
-  const body = batch === '' ? {} : { batch };
-  const plan = await post<Deployment>(target, { ...body, dry_run: true });
-  const removed = plan.rollout.removes ?? [];
-  const version = shortHash(rollout.canary ? rollout.package : deployment.package);
-  const effect = isUnfinished(deployment) ? t('stopEffect') : t('backEffect', { before: shortHash(plan.package), version });
-  const lastStep = plan.rollout.rolling_back ? plan.rollout.step : plan.rollout.steps;
-  const nodes = plan.nodes.filter((node) => node.step !== undefined && node.step <= lastStep).map((node) => node.node_id);
-  const run = async (form: FormData) => {
-    const chosen = String(form.get('batch') ?? batch).trim();
-    // Another batch size may leave a gap, so its plan is shown first.
-    if (chosen !== batch) return rollBack(deployment, done, chosen);
-    await post(target, body);
-    done(t('backDone', { service }));
-  };
-  ask({
-    title: t('rollback'),
-    effect: removed.length > 0 ? `${effect} ${t('loses', { nodes: removed.join(', ') })}` : effect,
-    warnings: plan.warnings ?? [],
-    nodes,
-    details: nodes.length > 1 && <label>{t('backBatch')} <input name="batch" defaultValue={batch} pattern="\d+%?" placeholder={t('backSteps', { n: lastStep })} /></label>,
-    command: `p2p_admin deploy rollback ${service}${batch === '' ? '' : ` --batch ${batch}`}`,
-    run,
-  });
 }
 
 export function resumeNodes(nodes: string[], done: Done): void {

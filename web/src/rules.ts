@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 
 import { get, type Schemas } from './api.ts';
 import { globTest } from './globs.ts';
-import { poll } from './live.ts';
+import { forgetAtLogout, poll } from './live.ts';
 import { may } from './session.ts';
 
 export type Rule = Schemas['listRules']['rules'][number] & { machines: string[] }; // absent only with `counts`
@@ -12,6 +12,7 @@ export type Rule = Schemas['listRules']['rules'][number] & { machines: string[] 
 const ruleInterval = 30_000;
 
 export const ownRules = signal<Rule[]>([]);
+forgetAtLogout(ownRules);
 
 poll(ruleInterval, async () => {
   ownRules.value = may('admin') ? [] : (await get<{ rules: Rule[] }>('/auth/rules')).rules;

@@ -22,5 +22,7 @@ export function headlineOf({ name, status, total, running, health }: ServiceFact
   }
   if (health?.state === 'unhealthy') return health.copies === running ? 'unhealthy' : 'degraded';
   if (own.length > 0) return 'degraded';
+  // Each machine has its own copy of the built-in service, which no other can replace.
+  if (name === 'system' && running !== total) return 'degraded';
   return health?.state === 'healthy' && running === total ? 'healthy' : 'running';
 }

@@ -31,3 +31,8 @@ test('a service without a running copy says why', () => {
   assert.deepEqual(states, ['failed', 'failed', 'starting', 'starting', 'stopped', 'unknown', 'unknown']);
   assert.equal(headlineOf({ name: 'shop', status: 'unknown' }, [problem('service_runs_nowhere')]), 'down');
 });
+
+test('the built-in service is degraded while a machine lacks it', () => {
+  assert.equal(headlineOf({ name: 'system', status: 'running', total: 3, running: 2 }, []), 'degraded');
+  assert.equal(headlineOf({ name: 'system', status: 'running', total: 3, running: 3 }, []), 'running');
+});

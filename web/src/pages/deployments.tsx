@@ -12,7 +12,8 @@ import { Problems } from '../parts/problem_list.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { repairTitle, rollBack } from '../repairs.tsx';
+import { repairTitle } from '../repairs.tsx';
+import { planRollback } from '../rollback.tsx';
 import { link } from '../route.ts';
 import { mayByRoleOrRule } from '../rules.ts';
 import { machinesText } from '../selection_text.ts';
@@ -119,7 +120,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
   const select = machinesText(copies?.select ?? deployment.select);
   const mayChange = mayByRoleOrRule('admin', `deploy:${service}`);
   const [refusal, setRefusal] = useState<unknown>(null);
-  const goBack = () => void rollBack(deployment, reload).then(() => setRefusal(null), setRefusal);
+  const goBack = () => void planRollback(service, reload).then(() => setRefusal(null), setRefusal);
   const remove = () =>
     void askWithImpact({ title: t('remove'), effect: t('removeEffect', { service }), nodes: deployment.nodes.filter((node) => node.running).map((node) => node.node_id), command: `p2p_admin deploy rm ${service}`, verb: 'DELETE', target: path`/deployments/${service}`, done: reload });
   const columns: Column<DeployedNode>[] = [
@@ -133,7 +134,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
     <>
       <p>{deployment.package ? t('about', { version, by, at }) : t('removed', { by, at })} {deployment.package && <>· <a href={link(['services', service])}>{t('page')}</a></>}</p>
       {deployment.package && (
-        <dl class="facts">
+        <dl class="facts flowing">
           <div><dt>{t('where')}</dt><dd>{select}</dd></div>
           {copies && <div><dt>{t('copies')}</dt><dd>{copies.wanted === 'all' ? t('onEach') : t('of', { n: copies.running, total: copies.wanted })}</dd></div>}
           {copies?.failover_ms ? <div><dt>{t('failover')}</dt><dd>{duration(copies.failover_ms / 1000)}</dd></div> : null}

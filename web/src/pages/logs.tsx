@@ -1,13 +1,11 @@
 // The log of all nodes, merged by time, which goes on by itself until one scrolls up.
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { get, type Schemas } from '../api.ts';
 import { chosenBy } from '../globs.ts';
-import { type Entry, followLog } from '../follow_log.ts';
+import { type Entry, useLog } from '../follow_log.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
-import { append } from '../ring.ts';
 import { link, parameter, setParameters } from '../route.ts';
 import { rulesFor } from '../rules.ts';
 import { may } from '../session.ts';
@@ -20,21 +18,18 @@ const t = texts({
   en: {
     title: 'Logs', own: 'p2p_admin', journal: 'Machine logs', source: 'Source', level: 'Level', nodes: 'Nodes', logger: 'Logger', text: 'Text', role: 'Viewing logs requires the operator role.', none: 'No lines match.', lines: 'Log lines',
     later: { one: '{n} new line', other: '{n} new lines' }, end: 'Follow', save: 'Download', dropped: '{n} lines were dropped here',
-    earlier: 'Show earlier lines', trace: 'trace',
+    earlier: 'Show earlier lines', trace: 'trace', cut: 'Only the last {n} lines are kept on this page.',
   },
   ru: {
     title: 'Логи', own: 'p2p_admin', journal: 'Логи машин', source: 'Источник', level: 'Уровень', nodes: 'Узлы', logger: 'Модуль', text: 'Текст', role: 'Для логов нужна роль operator.', none: 'Нет подходящих строк.', lines: 'Строки лога',
     later: { one: '{n} новая строка', few: '{n} новые строки', many: '{n} новых строк', other: '{n} новой строки' }, end: 'Следить', save: 'Скачать',
-    dropped: 'Здесь пропущено строк: {n}', earlier: 'Показать более ранние', trace: 'трассировка',
+    dropped: 'Здесь пропущено строк: {n}', earlier: 'Показать более ранние', trace: 'трассировка', cut: 'На странице остаются только последние строки ({n}).',
   },
 });
 
 const mostLines = 10_000;
 const page = 500;
 const levels = ['debug', 'info', 'warn', 'error'];
-const drawInterval = 250;
-
-type Part = Schemas['LogPage'] & Partial<Schemas['ClusterLogPage']>;
 
 interface Filter {
   level: string;
@@ -66,52 +61,20 @@ export function Logs() {
 
 function Viewer() {
   const filter: Filter = { level: parameter('level') || 'info', nodes: parameter('nodes'), logger: parameter('logger'), text: parameter('text') };
-  const [lines, setLines] = useState<Entry[]>([]);
-  const [part, setPart] = useState<Part | null>(null);
-  const [error, setError] = useState<unknown>(null);
+  const log = useLog({ level: 'debug' }, true, { page, mostLines });
+  const lines = log.lines ?? [];
   const [following, setFollowing] = useState(true);
-  const [later, setLater] = useState(0);
+  const seen = useRef(0);
   const view = useRef<HTMLDivElement>(null);
   const top = useRef(0);
 
-  useEffect(() => {
-    const stop = new AbortController();
-    let arrived: Entry[] = [];
-    let timer = 0;
-    const add = (line: Entry) => {
-      arrived = append(arrived, [line], mostLines);
-      timer ||= setTimeout(() => {
-        const added = arrived;
-        arrived = [];
-        timer = 0;
-        setLines((before) => append(before, added, mostLines));
-        setLater((before) => before + added.length);
-      }, drawInterval);
-    };
-    get<Part>(`/cluster/logs?limit=${page}&level=debug`, { signal: stop.signal }).then((first) => {
-      setPart(first);
-      setLines(first.logs);
-      return followLog(first.logs, add, stop.signal);
-    }).catch((problem: unknown) => {
-      if (!stop.signal.aborted) setError(problem);
-    });
-    return () => {
-      stop.abort();
-      clearTimeout(timer);
-    };
-  }, []);
-
   useLayoutEffect(() => {
     if (!following) return;
-    setLater(0);
+    seen.current = log.added;
     view.current?.scrollTo({ top: view.current.scrollHeight });
-  }, [lines, following, filter.level, filter.nodes, filter.logger, filter.text]);
+  }, [log.lines, following, filter.level, filter.nodes, filter.logger, filter.text]);
 
-  const earlier = async () => {
-    const more = await get<Part>(`/cluster/logs?limit=${page}&level=debug&cursor=${encodeURIComponent(part!.next_cursor!)}`);
-    setPart(more);
-    setLines((before) => [...more.logs, ...before].slice(0, mostLines));
-  };
+  const later = log.added - seen.current;
   const onScroll = () => {
     if (!view.current) return; // the event has arrived after the page was left
     const { scrollTop, scrollHeight, clientHeight } = view.current;
@@ -138,11 +101,12 @@ function Viewer() {
         ))}
         <button type="button" onClick={() => download('p2p_admin.log', 'text/plain', shown.map(asText).join('\n'))}>{t('save')}</button>
       </div>
-      {error !== null && <ProblemBox error={error} />}
-      <Missing nodes={part?.nodes} />
+      {log.error !== null && <ProblemBox error={log.error} />}
+      <Missing nodes={log.nodes} />
       <div class="log" ref={view} onScroll={onScroll} tabIndex={0} role="region" aria-label={t('lines')}>
-        {part?.next_cursor && <button type="button" class="more" onClick={earlier}>{t('earlier')}</button>}
-        {shown.length === 0 && part && <Empty title={t('none')} />}
+        {log.cursor && <button type="button" class="more" onClick={log.showEarlier}>{t('earlier')}</button>}
+        {log.isCut && <div class="dropped">{t('cut', { n: mostLines })}</div>}
+        {shown.length === 0 && log.lines && <Empty title={t('none')} />}
         {shown.slice(following ? -2 * page : 0).map((line, at) => <Line key={line.position ? line.node + line.position : `dropped${at}`} line={line} />)}
       </div>
       {!following && <button type="button" class="primary" onClick={() => setFollowing(true)}>{t('end')}{later > 0 && `: ${t('later', { n: later })}`}</button>}

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 
 import { post } from '../api.ts';
 import { milliseconds, type Plan, startJob, targetMembers } from '../jobs.ts';
-import { nodes } from '../live.ts';
+import { forgetAtLogout, nodes } from '../live.ts';
 import { AccountField, accountAmong } from '../parts/account.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { confirmPlan, openJob } from '../parts/job_plan.tsx';
@@ -33,6 +33,7 @@ const t = texts({
 type Kind = 'command' | 'script';
 /** What the form holds, also after a look at another page. */
 const draft = signal<{ kind: Kind; text: string; words: string; account?: string; service?: string }>({ kind: 'command', text: '', words: '' });
+forgetAtLogout(draft);
 
 export function Run() {
   return (

@@ -5,6 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Json, Problem } from '../api.ts';
 import type { Parameters } from '../call.ts';
 import { jsonText, parseExact, parseNumber } from '../exact_json.ts';
+import { forgetAtLogout } from '../live.ts';
 import type { Schema } from '../model.ts';
 import { Sentence } from '../parts/sentence.tsx';
 import { parameter } from '../route.ts';
@@ -33,6 +34,7 @@ export function givenParameters(schema: Schema = {}): Parameters {
 }
 
 const showsSecrets = signal(false);
+forgetAtLogout(showsSecrets);
 
 /** The parameters as commands show them. */
 export function shownParameters(params: Parameters, schema: Schema | undefined): Parameters {

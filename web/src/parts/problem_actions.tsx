@@ -3,7 +3,8 @@ import { useState } from 'preact/hooks';
 
 import { path, type Schemas } from '../api.ts';
 import { type Reported, reported } from '../problems.ts';
-import { commandService, dismissRun, type Done, muteNodes, repairTitle, resumeNodes, retryRun, rollBack } from '../repairs.tsx';
+import { commandService, dismissRun, type Done, muteNodes, repairTitle, resumeNodes, retryRun } from '../repairs.tsx';
+import { planRollback } from '../rollback.tsx';
 import { link } from '../route.ts';
 import { allowedMachines, mayByRoleOrRule, mayOn } from '../rules.ts';
 import { may } from '../session.ts';
@@ -52,7 +53,7 @@ export function ProblemActions({ row, nodes, done }: { row: Reported; nodes: str
       case 'enable': return <ActButton needs="operator" byRule={ownsCopies} onClick={() => commandService(action, service, nodes, done)}>{repairTitle(action)}</ActButton>;
       case 'resume': return <ActButton needs="operator" onClick={() => resumeNodes(nodes, done)}>{repairTitle(action)}</ActButton>;
       case 'rollback':
-        return deployment?.can_roll_back && <ActButton needs="admin" byRule={mayByRoleOrRule('admin', `deploy:${service}`)} onClick={() => plan(rollBack(deployment, done))}>{repairTitle(action)}</ActButton>;
+        return deployment?.can_roll_back && <ActButton needs="admin" byRule={mayByRoleOrRule('admin', `deploy:${service}`)} onClick={() => plan(planRollback(service, done))}>{repairTitle(action)}</ActButton>;
       // A rule does not give access to the jobs of a schedule.
       case 'retry': return <ActButton needs="admin" disabled={!run} onClick={() => run && plan(retryRun(runbook, run.job_id))}>{repairTitle(action)}</ActButton>;
       case 'dismiss': return <ActButton needs="admin" onClick={() => dismissRun(runbook, done)}>{repairTitle(action)}</ActButton>;

@@ -137,7 +137,7 @@ export function GroupRow({ group, node, done }: { group: ProblemGroup; node?: st
 }
 
 /** `rows` makes the rows, and gives their buttons the function that reports a repair. */
-export function ProblemList({ rows }: { rows: (done: Done) => ComponentChildren[] }) {
+export function ProblemList({ rows, most = shownRows }: { rows: (done: Done) => ComponentChildren[]; most?: number | undefined }) {
   const [showsAll, setShowsAll] = useState(false);
   const [outcome, setOutcome] = useState('');
   useEffect(() => {
@@ -147,7 +147,7 @@ export function ProblemList({ rows }: { rows: (done: Done) => ComponentChildren[
     setOutcome(sentence);
     followProblems();
   });
-  const shown = showsAll ? all : all.slice(0, shownRows);
+  const shown = showsAll ? all : all.slice(0, most);
   return (
     <>
       {reportError.value !== null && <p class="note bad"><Sentence text={t('unread', { why: reportError.value })} /></p>}

@@ -12,7 +12,7 @@ const t = texts({
     cancelled: 'cancelled', calling: 'calling', done: 'done', waiting: 'waiting', skipped: 'skipped', interrupted: 'interrupted',
     rolled_back: 'rolled back', removed: 'removed', fetching: 'fetching', active: 'active', inactive: 'inactive', activating: 'starting',
     deactivating: 'stopping', unknown: 'unknown', healthy: 'healthy', unhealthy: 'unhealthy', warning: 'warning', unchecked: 'not checked', warming_up: 'warming up', missed: 'missed', not_started: 'not started',
-    down: 'down',
+    down: 'down', on_trial: 'on trial',
   },
   ru: {
     alive: 'работает', ready: 'готов', running: 'работает', ok: 'успешно', suspected: 'не отвечает', dead: 'мёртв',
@@ -21,7 +21,7 @@ const t = texts({
     unreachable: 'недоступен', cancelled: 'отменён', calling: 'вызывается', done: 'выполнено', waiting: 'ждёт', skipped: 'пропущен', interrupted: 'прервано',
     rolled_back: 'возвращён', removed: 'удалён', fetching: 'загружает', active: 'работает', inactive: 'не запущен', activating: 'запускается',
     deactivating: 'останавливается', unknown: 'неизвестно', healthy: 'исправен', unhealthy: 'неисправен', warming_up: 'прогревается', warning: 'предупреждение', unchecked: 'не проверяется', missed: 'просрочен', not_started: 'не начат',
-    down: 'не работает',
+    down: 'не работает', on_trial: 'на испытании',
   },
 });
 
@@ -33,7 +33,7 @@ const families: [Tone, IconNode, Known[]][] = [
   ['warn', TriangleAlert, ['degraded', 'rolled_back', 'warning']],
   ['warn', CircleQuestionMark, ['suspected', 'unknown']],
   ['warn', CirclePause, ['draining']],
-  ['warn', Clock, ['pending']],
+  ['warn', Clock, ['pending', 'on_trial']],
   ['mute', CircleDashed, ['starting', 'stopping', 'calling', 'waiting', 'fetching', 'activating', 'deactivating', 'warming_up']],
   ['mute', CircleMinus, ['stopped', 'left', 'cancelled', 'skipped', 'removed', 'inactive', 'unchecked']],
   ['bad', CircleX, ['unhealthy', 'dead', 'down', 'failed', 'error', 'timeout', 'unreachable', 'interrupted', 'missed', 'not_started']],

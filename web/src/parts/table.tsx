@@ -2,7 +2,7 @@
 // renders one page of rows at a time, since a browser needs seconds to lay out a thousand. Where the columns do not fit, each
 // row becomes a card, with the first column as its heading.
 import { Download } from 'lucide';
-import type { ComponentChildren } from 'preact';
+import { type ComponentChildren, Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { parameter, route, setParameters } from '../route.ts';
@@ -49,6 +49,8 @@ export function Table<Row>(props: {
   columns: Column<Row>[];
   id: (row: Row) => string;
   empty?: ComponentChildren;
+  /** A long text about a row, which gets the whole width below it. */
+  detail?: (row: Row) => ComponentChildren;
   /** Rows on a page. */
   most?: number;
   /** The name under which all matching rows can be downloaded as CSV. */
@@ -96,11 +98,18 @@ export function Table<Row>(props: {
             <tr>{props.columns.map((one) => <Head key={one.id} column={one} order={order} sorts={!isStacked} />)}</tr>
           </thead>
           <tbody>
-            {rows.slice(first, last).map((row) => (
-              <tr key={props.id(row)}>
-                {props.columns.map((one) => cellOf(one, row))}
-              </tr>
-            ))}
+            {rows.slice(first, last).map((row) => {
+              const detail = props.detail?.(row);
+              return (
+                <Fragment key={props.id(row)}>
+                  <tr>
+                    {props.columns.map((one) => cellOf(one, row))}
+                    {detail && isStacked && <td data-title="">{detail}</td>}
+                  </tr>
+                  {detail && !isStacked && <tr class="detail"><td colSpan={props.columns.length}>{detail}</td></tr>}
+                </Fragment>
+              );
+            })}
           </tbody>
         </table>
       </div>

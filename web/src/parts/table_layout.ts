@@ -9,6 +9,7 @@ const windowWidth = signal(document.documentElement.offsetWidth);
 addEventListener('resize', () => {
   windowWidth.value = document.documentElement.offsetWidth;
 });
+export const isPhone = (): boolean => windowWidth.value <= widestPhone;
 // The font arrives after the first layout, and has other widths than the one that stood in for it.
 const loadedFonts = signal(0);
 document.fonts.addEventListener('loadingdone', () => loadedFonts.value++);
@@ -18,7 +19,7 @@ export function useTableLayout(columns: number, mayScroll: boolean) {
   const box = useRef<HTMLDivElement>(null);
   const shape = `${windowWidth.value} ${loadedFonts.value} ${columns} ${mayScroll}`;
   const [found, setFound] = useState<{ shape: string; layout: Layout }>();
-  const first: Layout = windowWidth.value <= widestPhone ? 'stacked' : 'plain';
+  const first: Layout = isPhone() ? 'stacked' : 'plain';
   const layout = found?.shape === shape ? found.layout : first;
   useLayoutEffect(() => {
     const last: Layout = mayScroll ? 'wrapped' : 'stacked';

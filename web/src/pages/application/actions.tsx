@@ -6,11 +6,12 @@ import { type Deployment, isUnfinished } from '../../deployments.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { commandService, type Done, repairTitle } from '../../repairs.tsx';
+import { planRollback } from '../../rollback.tsx';
 import { link } from '../../route.ts';
 import { mayByRoleOrRule, mayOn } from '../../rules.ts';
 import { texts } from '../../texts.ts';
 import type { Copies } from '../service_copies.tsx';
-import { CopiesDialog, planRollback } from './deployment_changes.tsx';
+import { CopiesDialog } from './change_copies.tsx';
 import { Lacking } from './lacking.tsx';
 import { planRestart } from './restart.tsx';
 
@@ -48,7 +49,7 @@ export function Actions({ service, hasPage, deployment, isByHand, done }: { serv
       <div class="row actions" role="group" aria-label={t('actions')}>
         {mayBeDeployed && (
           <>
-            <button type="button" disabled={!mayDeploy || !deployment?.can_roll_back} title={deployment?.can_roll_back === false && !isUnfinished(deployment) ? t('first') : undefined} onClick={() => deployment && plan(planRollback(deployment, started))}>
+            <button type="button" disabled={!mayDeploy || !deployment?.can_roll_back} title={deployment?.can_roll_back === false && !isUnfinished(deployment) ? t('first') : undefined} onClick={() => plan(planRollback(name, started))}>
               <Icon of={Undo2} /> {repairTitle('rollback')}
             </button>
             <button type="button" disabled={!mayDeploy || !deployment?.package || isUnfinished(deployment)} title={deployment && isUnfinished(deployment) ? t('unfinished') : undefined} onClick={() => setChoosesCopies(true)}>

@@ -2,6 +2,7 @@
 import { Radio } from 'lucide';
 import { useState } from 'preact/hooks';
 
+import { useLog } from '../../follow_log.ts';
 import { CommandLine, quoted } from '../../parts/copy.tsx';
 import { Icon } from '../../parts/icon.tsx';
 import { useSettled } from '../../parts/loaded.ts';
@@ -13,7 +14,6 @@ import { may } from '../../session.ts';
 import { texts } from '../../texts.ts';
 import { Line } from '../logs.tsx';
 import { Lacking, Uncovered } from './lacking.tsx';
-import { mostLines, useLog } from './log_lines.ts';
 
 const t = texts({
   en: {
@@ -26,12 +26,13 @@ const t = texts({
   },
 });
 
+const mostLines = 2000;
 const levels = ['debug', 'info', 'warn', 'error'];
 
-function Viewer({ service, nodes }: { service: string; nodes: string[] }) {
+function Viewer({ service, nodes, silent }: { service: string; nodes: string[]; silent: Set<string> }) {
   const [follows, setFollows] = useState(true);
   const [level, node, text] = [parameter('level') || 'info', parameter('from'), useSettled(parameter('find'))];
-  const log = useLog({ service, level, node, q: text }, follows);
+  const log = useLog({ service, level, node, q: text }, follows, { page: 200, mostLines });
   const command = ['p2p_admin logs', follows && '-f', `--service ${quoted(service)}`, node && `--node ${quoted(node)}`, level !== 'info' && `--level ${quoted(level)}`, text && `--grep ${quoted(text)}`];
   return (
     <>
@@ -47,7 +48,7 @@ function Viewer({ service, nodes }: { service: string; nodes: string[] }) {
       </div>
       {log.error !== null && <ProblemBox error={log.error} />}
       <Uncovered service={service} nodes={nodes} />
-      <Missing nodes={log.nodes} />
+      <Missing nodes={log.nodes.filter((one) => !silent.has(one.node_id))} />
       <LogView key={[level, node, text].join()} label={t('lines')}>
         {log.cursor && <button type="button" class="more small" onClick={log.showEarlier}>{t('earlier')}</button>}
         {log.isCut && <div class="dropped">{t('cut', { n: mostLines })}</div>}
@@ -59,14 +60,15 @@ function Viewer({ service, nodes }: { service: string; nodes: string[] }) {
   );
 }
 
-export function ServiceLog({ service, nodes, isAllowed }: { service: string; nodes: string[]; isAllowed: boolean }) {
+/** `silent`: nodes that the page has named already. */
+export function ServiceLog({ service, nodes, silent, isAllowed }: { service: string; nodes: string[]; silent: Set<string>; isAllowed: boolean }) {
   return (
     <section class="application-log">
       <div class="row spread">
         <h2>{t('title')}</h2>
         {may('operator') && <a href={link(['logs'], { text: service })}>{t('others')}</a>}
       </div>
-      {isAllowed ? <Viewer service={service} nodes={nodes} /> : <Lacking service={service} text={t('role')} />}
+      {isAllowed ? <Viewer service={service} nodes={nodes} silent={silent} /> : <Lacking service={service} text={t('role')} />}
     </section>
   );
 }

@@ -67,7 +67,7 @@ export function ServicePage({ name }: { name: string }) {
       <Back href={link(['services'])}>{t('all')}</Back>
       <div class="application-head">
         <h1>{name} {facts && <ServiceState of={facts} />} {isProgram && <small>{t('program')}</small>}</h1>
-        <div class="attention"><Problems of={{ service: name }} /></div>
+        <div class="attention"><Problems of={{ service: name }} shown={copies.data ? 'rollback' : ''} /></div>
         {copies.data && <Actions service={copies.data} hasPage={Boolean(listed?.ui)} deployment={deployment.data} isByHand={deployment.isByHand} done={changed} />}
       </div>
       {outcome && <p class="note" role="status">{outcome}</p>}
@@ -78,12 +78,12 @@ export function ServicePage({ name }: { name: string }) {
       {hasProcess && <UsageCharts usage={usage} deployment={deployment.data} crashes={crashes.data} silent={silent} />}
       {hasProcess && (
         <div class="application-records">
-          <Crashes service={name} nodes={nodes} crashes={crashes} isAllowed={readsLog} />
-          <History service={name} deployment={deployment.data} error={deployment.error} isAllowed={deployment.isAllowed} isByHand={deployment.isByHand} crashes={crashes.data} />
+          <Crashes service={name} nodes={nodes} silent={silent} crashes={crashes} isAllowed={readsLog} />
+          <History service={name} deployment={deployment.data} error={deployment.error} isAllowed={deployment.isAllowed} isByHand={deployment.isByHand} crashes={crashes.data} started={() => changed('')} />
         </div>
       )}
       {facts && !isProgram && <>{copies.data && <ServiceCharts service={copies.data} />}<Methods service={name} /></>}
-      <ServiceLog service={name} nodes={nodes} isAllowed={readsLog} />
+      <ServiceLog service={name} nodes={nodes} silent={silent} isAllowed={readsLog} />
       {copies.data && isProgram && <Endpoints service={copies.data} />}
       {mayByRoleOrRule('admin', `own:${name}`) && <ServiceVars service={name} />}
       {copies.data && <Accounts service={copies.data} />}

@@ -37,3 +37,14 @@ export function crashCounts(recent: PastDeployment[], crashes: Crash[]): number[
   }
   return counts;
 }
+
+/** The list has every crash after this time, in seconds. A count that reaches further back may be too low. */
+export function completeSince({ crashes, omitted }: CrashList): number {
+  if (omitted === 0) return -Infinity;
+  const oldestOfNodes = [...new Map(crashes.map((crash) => [crash.node_id, crash])).values()];
+  return Math.max(...[...oldestOfNodes.filter((crash) => crash.number > 1), ...crashes.slice(-1)].map((crash) => secondsOf(crash.at)));
+}
+
+export const keptDeployments = 20;
+/** Whether there may have been deployments before those that are listed. */
+export const lacksOlder = ({ recent = [], recent_is_cut }: Deployment): boolean => Boolean(recent_is_cut) || recent.length >= keptDeployments;

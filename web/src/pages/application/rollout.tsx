@@ -1,4 +1,4 @@
-// The rollout that is running, has failed, or has ended while the page was open, whoever has started it.
+// The rollout that is running, is on trial, has failed, or has ended while the page was open, whoever has started it.
 import { useRef } from 'preact/hooks';
 
 import { copyCount, type Deployment, isComplete, isRolling, shortHash } from '../../deployments.ts';
@@ -13,12 +13,12 @@ const t = texts({
   en: {
     label: 'Rollout', deploy: 'Rolling out {version}', rollback: 'Rolling back to {version}', undoing: 'Undoing the rollout of {version}', copies: 'Changing the number of copies', remove: 'Removing the service', step: 'batch {n} of {total}',
     done: { one: 'Version {version} runs in {n} copy.', other: 'Version {version} runs in all {n} copies.' }, canary: 'The canary {version} is running.', back: 'The rollback is complete.', removed: 'The service was removed.',
-    incomplete: 'The rollout has ended, but not every node is as it should be.', failed: 'The rollout of {version} has failed.', undone: 'The rollout of {version} was undone.', pending: 'Not reachable, so not changed yet: {nodes}', more: 'Steps and nodes',
+    trial: 'Version {version} is on trial.', incomplete: 'The rollout has ended, but not every node is as it should be.', failed: 'The rollout of {version} has failed.', undone: 'The rollout of {version} was undone.', pending: 'Not reachable, so not changed yet: {nodes}', more: 'Steps and nodes',
   },
   ru: {
     label: 'Раскатка', deploy: 'Раскатка версии {version}', rollback: 'Возврат к версии {version}', undoing: 'Отмена раскатки {version}', copies: 'Изменение числа копий', remove: 'Удаление сервиса', step: 'шаг {n} из {total}',
     done: { one: 'Версия {version} работает в {n} копии.', other: 'Версия {version} работает во всех {n} копиях.' }, canary: 'Пробная версия {version} работает.', back: 'Возврат завершён.', removed: 'Сервис удалён.',
-    incomplete: 'Раскатка закончилась, но не все узлы в нужном состоянии.', failed: 'Раскатка версии {version} не удалась.', undone: 'Раскатка версии {version} отменена.', pending: 'Недоступны, поэтому пока не изменены: {nodes}', more: 'Шаги и узлы',
+    trial: 'Версия {version} на испытании.', incomplete: 'Раскатка закончилась, но не все узлы в нужном состоянии.', failed: 'Раскатка версии {version} не удалась.', undone: 'Раскатка версии {version} отменена.', pending: 'Недоступны, поэтому пока не изменены: {nodes}', more: 'Шаги и узлы',
   },
 });
 
@@ -33,6 +33,7 @@ function verdictOf(deployment: Deployment): [state: string, text: string] {
   }
   if (rollout.status === 'failed') return ['failed', t('failed', { version })];
   if (rollout.status === 'rolled_back') return ['rolled_back', t('undone', { version })];
+  if (rollout.on_trial) return ['on_trial', t('trial', { version })];
   if (!isComplete(deployment)) return ['degraded', t('incomplete')];
   if (rollout.canary) return ['done', t('canary', { version })];
   if (!deployment.package) return ['done', t('removed')];
@@ -44,7 +45,7 @@ export function RolloutNote({ deployment }: { deployment: Deployment }) {
   const { rollout, release } = deployment;
   const now = [deployment.at, deployment.digest, rollout.package, rollout.status].join();
   const atFirst = useRef(now).current;
-  if (now === atFirst && !['running', 'failed'].includes(rollout.status)) return null;
+  if (now === atFirst && !rollout.on_trial && !['running', 'failed'].includes(rollout.status)) return null;
   const [state, text] = verdictOf(deployment);
   const { tone, icon } = lookOf(state);
   const pending = deployment.nodes.filter((node) => node.pending).map((node) => node.node_id);

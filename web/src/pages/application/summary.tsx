@@ -6,8 +6,9 @@ import { type Deployment, shortHash } from '../../deployments.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { number, texts } from '../../texts.ts';
 import { ago, bytes } from '../../units.ts';
+import { versionName } from '../../version_name.ts';
 import type { Copies } from '../service_copies.tsx';
-import { type CrashList, latestTotal, secondsOf, type Usage } from './records.ts';
+import { completeSince, type CrashList, latestTotal, secondsOf, type Usage } from './records.ts';
 
 const t = texts({
   en: {
@@ -28,7 +29,7 @@ function Card({ icon, title, tone = '', detail, children }: { icon: IconNode; ti
 
 function Version({ service, deployment }: { service: Copies; deployment: Deployment | null }) {
   const running = service.copies.filter((copy) => copy.status === 'running');
-  const names = running.flatMap((copy) => (copy.package ? shortHash(copy.package) : (copy.version ?? [])));
+  const names = running.flatMap((copy) => versionName(copy, service.copies) ?? []);
   const wanted = deployment?.package && shortHash(deployment.package);
   const shown = (wanted && names.includes(wanted) ? wanted : names[0]) ?? wanted ?? '–';
   const others = [...new Set(names)].filter((name) => name !== shown);
@@ -40,11 +41,13 @@ function Version({ service, deployment }: { service: Copies; deployment: Deploym
 /** The fragment of the address names the page, so a link cannot lead to a part of it. */
 const showCrashes = () => document.getElementById('crashes')?.scrollIntoView();
 
-function CrashCount({ list: { crashes, omitted, nodes } }: { list: CrashList }) {
-  const count = crashes.filter((crash) => secondsOf(crash.at) > Date.now() / 1000 - day).length;
+function CrashCount({ list }: { list: CrashList }) {
+  const { crashes, nodes } = list;
+  const from = Date.now() / 1000 - day;
+  const count = crashes.filter((crash) => secondsOf(crash.at) > from).length;
   const isPartial = nodes.some((node) => node.outcome !== 'ok' || node.warning);
   const detail = isPartial ? t('partial') : crashes[0] ? t('last', { time: ago(crashes[0].at) }) : t('never');
-  return <Card icon={Bug} title={t('crashes')} tone={count > 0 ? 'bad' : ''} detail={crashes[0] ? <button type="button" onClick={showCrashes}>{detail}</button> : detail}>{number(count)}{count > 0 && omitted > 0 && '+'}</Card>;
+  return <Card icon={Bug} title={t('crashes')} tone={count > 0 ? 'bad' : ''} detail={crashes[0] ? <button type="button" onClick={showCrashes}>{detail}</button> : detail}>{number(count)}{completeSince(list) > from && '+'}</Card>;
 }
 
 export function Summary({ service, deployment, usage, crashes }: { service: Copies; deployment: Deployment | null; usage: Usage | null; crashes: CrashList | null }) {

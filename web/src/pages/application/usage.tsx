@@ -11,18 +11,18 @@ import { Empty, ProblemBox } from '../../parts/problem.tsx';
 import { parameter, setParameters } from '../../route.ts';
 import { texts } from '../../texts.ts';
 import { copiesInterval } from '../service_copies.tsx';
-import { type CrashList, type Figure, secondsOf, type Usage } from './records.ts';
+import { completeSince, type CrashList, type Figure, lacksOlder, secondsOf, type Usage } from './records.ts';
 
 const t = texts({
   en: {
     title: 'CPU and memory', period: 'Period', hour: '1 hour', day: '24 hours', cpu_percent: 'CPU, % of one core', memory_bytes: 'Memory', copy: 'Copy', first: 'The {n} with the most memory',
     none: 'No copy has had a process of its own in this period.', omitted: 'Further copies that are not shown: {n}',
-    deployment: { one: '{n} deployment', other: '{n} deployments' }, crash: { one: '{n} crash', other: '{n} crashes' }, about: 'A node’s history begins when it starts.',
+    deployment: { one: '{n} deployment', other: '{n} deployments' }, crash: { one: '{n} crash', other: '{n} crashes' }, deploymentOrMore: '{n}+ deployments', crashOrMore: '{n}+ crashes', about: 'A node’s history begins when it starts.',
   },
   ru: {
     title: 'Процессор и память', period: 'Период', hour: '1 час', day: '24 часа', cpu_percent: 'Процессор, % одного ядра', memory_bytes: 'Память', copy: 'Копия', first: '{n} с наибольшей памятью',
     none: 'За это время ни у одной копии не было своего процесса.', omitted: 'Не показано ещё копий: {n}',
-    deployment: { one: '{n} развёртывание', few: '{n} развёртывания', many: '{n} развёртываний', other: '{n} развёртывания' }, crash: { one: '{n} сбой', few: '{n} сбоя', many: '{n} сбоев', other: '{n} сбоя' }, about: 'История узла начинается с его запуска.',
+    deployment: { one: '{n} развёртывание', few: '{n} развёртывания', many: '{n} развёртываний', other: '{n} развёртывания' }, crash: { one: '{n} сбой', few: '{n} сбоя', many: '{n} сбоев', other: '{n} сбоя' }, deploymentOrMore: 'развёртываний: {n}+', crashOrMore: 'сбоев: {n}+', about: 'История узла начинается с его запуска.',
   },
 });
 
@@ -72,7 +72,12 @@ function Charts({ usage, deployment, crashes }: { usage: Usage; deployment: Depl
   const copies = chosen.length > 0 ? chosen : usage.copies.filter((copy) => largest.includes(copy));
   const nodes = copies.map((copy) => copy.node_id);
   const marks = marksOf(usage, chosen.length > 0 ? nodes : null, deployment, crashes);
-  const count = (kind: Mark['kind']) => <span class={`mark ${kind}`}>{t(kind, { n: marks.filter((mark) => mark.kind === kind).length })}</span>;
+  const oldest = deployment?.recent?.at(-1);
+  const isCut = {
+    deployment: deployment && lacksOlder(deployment) && (!oldest || secondsOf(oldest.at) > secondsOf(usage.start)),
+    crash: crashes && completeSince(crashes) > secondsOf(usage.start),
+  };
+  const count = (kind: Mark['kind']) => <span class={`mark ${kind}`}>{t(isCut[kind] ? `${kind}OrMore` : kind, { n: marks.filter((mark) => mark.kind === kind).length })}</span>;
   return (
     <>
       {usage.copies.length > colours.length && (

@@ -8,6 +8,7 @@ import { StaleMark } from '../../parts/fact.tsx';
 import { MissingFacts } from '../../parts/missing.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { Effects, GroupRow, Lines, ProblemList, ProblemRow, Remedies } from '../../parts/problem_list.tsx';
+import { isPhone } from '../../parts/table_layout.ts';
 import { conditions, conditionsError, groupsOf, hasTopic, loadConditions, machineTroubles, problems, reported, type Topic } from '../../problems.ts';
 import type { Done } from '../../repairs.tsx';
 import { link } from '../../route.ts';
@@ -71,7 +72,8 @@ export function Troubles() {
   }, []);
   return (
     <>
-      <ProblemList rows={rowsOf} />
+      {/* On a phone, the picture follows the worst problem on the first screen. */}
+      <ProblemList rows={rowsOf} most={isPhone() ? 1 : undefined} />
       {conditionsError.value !== null && <ProblemBox error={conditionsError.value} />}
     </>
   );

@@ -1,0 +1,57 @@
+// A change of the number of copies. It shows the node's plan, and starts a rollout that rollout.tsx follows.
+import { useState } from 'preact/hooks';
+
+import { post, query } from '../../api.ts';
+import { copyCount, type Deployment } from '../../deployments.ts';
+import { questionOf } from '../../parts/deployment_plan.tsx';
+import { ask, Dialog } from '../../parts/dialog.tsx';
+import { ProblemBox } from '../../parts/problem.tsx';
+import { machinesText } from '../../selection_text.ts';
+import { texts } from '../../texts.ts';
+
+const t = texts({
+  en: {
+    title: 'Change copies', count: 'Number of copies', all: 'One on every selected machine', among: 'The copies run on {machines}.', plan: 'Show the plan', cancel: 'Cancel', effect: 'The version stays the same, and the node chooses the machines.',
+    dropped: 'The canary versions on {nodes} will be replaced.',
+  },
+  ru: {
+    title: 'Изменить число копий', count: 'Число копий', all: 'По одной на каждой выбранной машине', among: 'Где работают копии: {machines}.', plan: 'Показать план', cancel: 'Отмена', effect: 'Версия останется прежней, а машины выберет узел.',
+    dropped: 'Пробные версии на {nodes} будут заменены.',
+  },
+});
+
+/** The request names a version, so `if_match` keeps it from undoing a deployment that somebody makes meanwhile. */
+async function planCopies(deployment: Deployment, copies: number | 'all', started: () => void): Promise<void> {
+  const target = `/deployments?${query({ if_match: deployment.digest ?? '' })}`;
+  const body = { service: deployment.service, package: deployment.package, copies, same_nodes: true };
+  const plan = await post<Deployment>(target, { ...body, dry_run: true });
+  const question = questionOf(deployment, plan);
+  const replaced = Object.keys(deployment.canaries).filter((node) => !plan.canaries[node]);
+  if (replaced.length > 0) question.warnings.push(t('dropped', { nodes: replaced.join(', ') }));
+  const command = `p2p_admin deploy FOLDER --name ${deployment.service} --same-nodes --copies ${copies}`;
+  ask({ ...question, title: t('title'), effect: t('effect'), danger: plan.rollout.removes.length > 0, command, run: () => post(target, body).then(started) });
+}
+
+export function CopiesDialog({ deployment, close, started }: { deployment: Deployment; close: () => void; started: () => void }) {
+  const [count, setCount] = useState(String(Math.max(1, copyCount(deployment).total)));
+  const [isOnAll, setOnAll] = useState(false);
+  const [error, setError] = useState<unknown>(null);
+  const submit = (event: Event) => {
+    event.preventDefault();
+    planCopies(deployment, isOnAll ? 'all' : Number(count), started).then(close, setError);
+  };
+  return (
+    <Dialog title={t('title')} onClose={close}>
+      <form onSubmit={submit}>
+        <p>{t('among', { machines: machinesText(deployment.copies?.select ?? deployment.select) })}</p>
+        <p><label>{t('count')} <input class="short" type="number" min={1} max={1000} required disabled={isOnAll} value={count} onInput={(event) => setCount(event.currentTarget.value)} /></label></p>
+        <p><label><input type="checkbox" checked={isOnAll} onChange={() => setOnAll(!isOnAll)} /> {t('all')}</label></p>
+        {error !== null && <ProblemBox error={error} />}
+        <div class="row">
+          <button class="primary">{t('plan')}</button>
+          <button type="button" onClick={close}>{t('cancel')}</button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}
