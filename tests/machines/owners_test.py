@@ -111,6 +111,7 @@ class Owners(MachinesTest):
                       "var move LIMIT --label team=shop --for cart", "export", "audit"):
             self.refused(words)
         self.assertEqual(self.pid("billing"), before)
+        self.assertRegex(self.eve("crashes cart", code=7).err, "web-2.*your rules do not cover")
         self.assertNotIn("LIMIT", self.eve("var ls -o json").out)
         self.assertIn("web-1 |", self.eve("run --in cart -- id").out)
 

@@ -50,12 +50,24 @@ export function useLog(filter: Record<string, string>, follows: boolean, { page,
   latest.current = { target, log };
   const fail = (error: unknown) => setLog((before) => ({ ...before, error }));
 
+  // Following brings only new lines, so the first page is read again when a node that it lacks has returned.
+  const missed = useRef<string[]>([]);
+  const [round, setRound] = useState(0);
+  const hasReturned = log.nodes.some((node) => node.outcome === 'ok' && missed.current.includes(node.node_id));
+  useEffect(() => {
+    if (hasReturned) setRound((before) => before + 1);
+  }, [hasReturned]);
+
   useEffect(() => {
     const stop = new AbortController();
+    missed.current = [];
     setLog(unread);
     const load = (): void =>
       void get<Page>(`${target}&limit=${page}`, { signal: stop.signal }).then(
-        (first) => setLog({ ...unread, lines: first.logs, nodes: first.nodes, cursor: first.next_cursor }),
+        (first) => {
+          missed.current = first.nodes.filter((node) => node.outcome !== 'ok').map((node) => node.node_id);
+          setLog({ ...unread, lines: first.logs, nodes: first.nodes, cursor: first.next_cursor });
+        },
         (error: unknown) => {
           if (stop.signal.aborted) return;
           fail(error);
@@ -64,7 +76,7 @@ export function useLog(filter: Record<string, string>, follows: boolean, { page,
       );
     load();
     return () => stop.abort();
-  }, [target]);
+  }, [target, round]);
 
   const isLoaded = log.lines !== null;
   useEffect(() => {

@@ -145,6 +145,15 @@ std::string add_crashes_of_node(ServiceCrashes& all, const FanOutRow& row) {
   return list->warning;
 }
 
+/// Rows for the machines that have the service, but that an owner's rules do not select.
+Array copies_beyond_rules(const NodeRows& rows, const NodeFilter& allowed, const std::string& service) {
+  Array accounts;
+  for (const NodeRow& row : rows)
+    if (!allowed.matches(row) && std::ranges::count(row.services, service) > 0)
+      accounts.push_back(Value{{"node_id", row.id}, {"outcome", "denied"}});
+  return accounts;
+}
+
 void list_service_crashes(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
@@ -153,12 +162,17 @@ void list_service_crashes(ApiContext& api, const Request& request, HttpExchange&
   if (!filter) return respond(fail(filter.error()));
   const auto all = std::make_shared<ServiceCrashes>(std::string(request.path_params[0]));
   const Value params{{"service", all->service}};
+  const bool wants_all = filter->selector().empty();
   if (auto admitted = admit_reader(api, request, "read_crashes", params, *filter); !admitted)
     return respond(fail(admitted.error()));
+  const bool is_narrowed = wants_all && !filter->selector().empty();
+  const Array denied =
+      is_narrowed ? copies_beyond_rules(api.node.known_nodes(), *filter, all->service) : Array();
   read_process_records(
       api, request, *filter, "read_crashes", params,
       [all](const FanOutRow& row) { return add_crashes_of_node(*all, row); },
-      [all, respond](Array accounts) {
+      [all, respond, denied](Array accounts) {
+        accounts.insert(accounts.end(), denied.begin(), denied.end());
         all->nodes = std::move(accounts);
         respond(to_response(*all));
       });

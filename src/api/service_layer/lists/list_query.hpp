@@ -88,7 +88,7 @@ class ListQuery {
 /// A digest of the query without the parameters for paging.
 [[nodiscard]] std::string digest_of_query(const Query& query, std::string_view list);
 
-/// Whether `text` contains `lowercase_text`, ignoring ASCII case.
+/// Whether `text` contains `lowercase_text`, ignoring case.
 [[nodiscard]] bool contains_text(std::string_view text, std::string_view lowercase_text);
 
 /// The weak ETag of a document of ListQuery::page.

@@ -12,23 +12,25 @@ import { texts } from '../../texts.ts';
 const t = texts({
   en: {
     title: 'Change copies', count: 'Number of copies', all: 'One on every selected machine', among: 'The copies run on {machines}.', plan: 'Show the plan', cancel: 'Cancel', effect: 'The version stays the same, and the node chooses the machines.',
-    dropped: 'The canary versions on {nodes} will be replaced.',
+    dropped: 'The canary versions on {nodes} will be replaced.', stopped: 'The last rollout has stopped halfway. Roll it back, or deploy again, before you change the number of copies.',
   },
   ru: {
     title: 'Изменить число копий', count: 'Число копий', all: 'По одной на каждой выбранной машине', among: 'Где работают копии: {machines}.', plan: 'Показать план', cancel: 'Отмена', effect: 'Версия останется прежней, а машины выберет узел.',
-    dropped: 'Пробные версии на {nodes} будут заменены.',
+    dropped: 'Пробные версии на {nodes} будут заменены.', stopped: 'Последняя раскатка остановилась на полпути. Сначала отмените её или разверните сервис заново.',
   },
 });
 
 /** The request names a version, so `if_match` keeps it from undoing a deployment that somebody makes meanwhile. */
 async function planCopies(deployment: Deployment, copies: number | 'all', started: () => void): Promise<void> {
+  // It would give all machines the version that has just failed on some.
+  if (deployment.rollout.status === 'failed') throw new Error(t('stopped'));
   const target = `/deployments?${query({ if_match: deployment.digest ?? '' })}`;
-  const body = { service: deployment.service, package: deployment.package, copies, same_nodes: true };
+  const body = { service: deployment.service, package: deployment.package, copies, same_nodes: true, replace: deployment.definition?.replace === true };
   const plan = await post<Deployment>(target, { ...body, dry_run: true });
   const question = questionOf(deployment, plan);
   const replaced = Object.keys(deployment.canaries).filter((node) => !plan.canaries[node]);
   if (replaced.length > 0) question.warnings.push(t('dropped', { nodes: replaced.join(', ') }));
-  const command = `p2p_admin deploy FOLDER --name ${deployment.service} --same-nodes --copies ${copies}`;
+  const command = `p2p_admin deploy scale ${deployment.service} ${copies}`;
   ask({ ...question, title: t('title'), effect: t('effect'), danger: plan.rollout.removes.length > 0, command, run: () => post(target, body).then(started) });
 }
 

@@ -15,7 +15,7 @@ const t = texts({
   en: {
     well: 'The cluster is healthy', none: 'No problems detected.', checking: 'Checking the cluster …', unknown: 'The state is not known', lost: 'This page has lost its connection.', unread: 'A part of it could not be read.',
     unconfirmed: 'Not confirmed yet', problems: { one: '{n} problem needs attention', other: '{n} problems need attention' }, warnings: { one: '{n} warning', other: '{n} warnings' },
-    also: { one: 'There is also {n} warning.', other: 'There are also {n} warnings.' }, working: 'Nothing has failed.',
+    also: { one: 'There is also {n} warning.', other: 'There are also {n} warnings.' }, working: 'Nothing is failing now.',
     nodes: 'Live nodes', services: 'Running services', calls: 'Calls per second', slow: '95th percentile', median: 'median {time}', of: 'of {n}',
     voters: 'Voting coordinators', ok: 'of {members}; {n} may fail', starting: 'of {members}; etcd is starting', no_majority: 'of {members}; no majority, changes are refused',
   },
@@ -23,7 +23,7 @@ const t = texts({
     well: 'Всё в порядке', none: 'Проблем не обнаружено.', checking: 'Проверка кластера …', unknown: 'Состояние неизвестно', lost: 'Страница потеряла связь с узлом.', unread: 'Часть данных не удалось получить.',
     unconfirmed: 'Пока не подтверждено', problems: { one: '{n} проблема требует внимания', few: '{n} проблемы требуют внимания', many: '{n} проблем требуют внимания', other: '{n} проблемы требуют внимания' },
     warnings: { one: '{n} предупреждение', few: '{n} предупреждения', many: '{n} предупреждений', other: '{n} предупреждения' },
-    also: 'Кроме того, предупреждений: {n}.', working: 'Сбоев нет.',
+    also: 'Кроме того, предупреждений: {n}.', working: 'Сейчас сбоев нет.',
     nodes: 'Узлов работает', services: 'Сервисов работает', calls: 'Вызовов в секунду', slow: '95-й процентиль', median: 'медиана {time}', of: 'из {n}',
     voters: 'Координаторов голосует', ok: 'из {members}; допустимо отказов: {n}', starting: 'из {members}; etcd запускается', no_majority: 'из {members}; нет большинства, изменения отклоняются',
   },

@@ -53,6 +53,7 @@ std::string nodes_without_crashes_text(Value accounts) {
   for (Value& account : accounts.make_array()) {
     if (shown_outcome(account) == "unknown")
       account.set("outcome", "there is no node " + cell_text(account["node_id"]));
+    if (account["outcome"] == Value("denied")) account.set("outcome", "your rules do not cover this machine");
     if (account["outcome"] == Value("no_such_method"))
       account.set("outcome", "an earlier release records no crashes");
   }
