@@ -31,7 +31,7 @@ UNRECORDED = {
     "unit ls", "coordinators ls", "hub ls", "logout", "whoami", "user ls", "allow ls", "sso show", "can", "ca", "context",
     "context add", "context ls", "context use", "context rm", "context validate", "ansible init", "token ls", "token show",
     "config show", "config check", "config init", "config path", "backup", "restore", "doctor", "completions", "capabilities",
-    "cheat", "version", "help"}
+    "cheat", "version", "help", "crashes", "title show"}
 UNRECORDED |= {"export", "apply"}  # the first only reads, and the second is recorded as the commands whose requests it sends
 # The ways in which the sources name the action of a record.
 ACTION_IN_SOURCE = re.compile(r"""(?: (?:audited|record_own|\bnote)\( | (?:make_audit_event|forwarded_event)\(\s*\w+,

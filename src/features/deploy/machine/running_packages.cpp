@@ -25,7 +25,7 @@ std::string RunningPackages::of(const std::string& folder) {
   if (slot != nullptr && (!installed || (slot->running != nullptr &&
                                          (node_.loader.is_busy(folder) || may_run_earlier_version(*slot)))))
     return known;
-  std::string package = slot == nullptr ? "" : *installed;
+  std::string package = slot == nullptr ? "" : installed.value_or("");
   if (package == known) return package;
   has_changed_ = true;
   if (package.empty())

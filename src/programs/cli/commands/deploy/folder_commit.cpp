@@ -197,9 +197,10 @@ void add_folder_commit(CliContext& cli, const std::filesystem::path& folder,
     return cli.terminal.note(fmt::format("{}: its git commit is not recorded: {}\n",
                                          cell_text(std::as_const(body)["service"]),
                                          cell_text(Value(commit.error().message()))));
-  if (!commit->has_value()) return;
-  body.set("commit", (*commit)->hash);
-  if ((*commit)->is_dirty) body.set("commit_is_dirty", true);
+  const auto& known = *commit;
+  if (!known) return;
+  body.set("commit", known->hash);
+  if (known->is_dirty) body.set("commit_is_dirty", true);
 }
 
 }  // namespace p2p

@@ -69,7 +69,9 @@ Result<int> show_crashes(const Invocation& args, CliContext& cli, NodeSession& s
         found.error().with("hint", "the connected node runs an earlier release, which records no crashes"));
   if (!found) return fail(found.error());
   if ((*found)["nodes"].size() == 0) return fail(no_node_matches());
-  if ((*found)["crashes"].size() == 0)  // a removed service may have crashes
+  const std::string missing = nodes_without_crashes_text((*found)["nodes"]);
+  // A removed service may have crashes, and a machine that has not reported may have the service.
+  if ((*found)["crashes"].size() == 0 && missing.empty())
     if (auto known = find_logging_service(session.client(), args.text("NAME")); !known)
       return fail(known.error());
   const bool is_text = cli.output == OutputFormat::table || cli.output == OutputFormat::wide;
@@ -80,7 +82,6 @@ Result<int> show_crashes(const Invocation& args, CliContext& cli, NodeSession& s
   const bool has_count = is_text || cli.output == OutputFormat::json || cli.output == OutputFormat::yaml;
   if (!has_count && (*found)["omitted"] != Value(0))
     cli.terminal.err("older crashes that are not listed: " + cell_text((*found)["omitted"]) + '\n');
-  const std::string missing = nodes_without_crashes_text((*found)["nodes"]);
   if (missing.empty()) return 0;
   cli.terminal.err(missing.substr(1) + '\n');
   return exit_partial;
