@@ -72,6 +72,15 @@ class Deployments(AdviceCase):
         self.follow(advice, "deploy", FOLDER=folder)
         self.assert_fixed("unsent", 2, self.web1, self.web2)
 
+    def test_package_lost_ends_when_the_package_is_sent_again(self):
+        folder = self.deploy("lost", 1, "--node", "web1")
+        package = self.ctl.json("deploy", "ls", "lost")["package"]
+        for machine in self.web1, self.ctl:
+            (machine.state / f"packages/{package}.tar").unlink()
+        self.follow(self.see("package_lost", "lost"), "deploy", FOLDER=folder)
+        self.assert_fixed("lost", 1, self.web1)
+        self.assertTrue((self.ctl.state / f"packages/{package}.tar").exists())
+
     def test_service_versions_differ_during_a_canary_ends_with_a_rollback_or_deployment(self):
         self.deploy("trial", 1, "--node", "web1,web2")
         for words, version in ("deploy rollback", 1), ("deploy FOLDER", 2):

@@ -149,6 +149,9 @@ ProblemFixes fixes_of_copies(const Problem& problem, const DeploymentOutline& de
   if (problem.id.is(ProblemCode::deployed_version_missing))
     return {redeploy_fix(problem, deployment,
                          "to send the package again, after you have removed any other cause")};
+  if (problem.id.is(ProblemCode::package_lost))
+    return {redeploy_fix(problem, deployment,
+                         "with the files of that version, if it is the one that should run")};
   ProblemFixes fixes;
   if (lists_action(problem, "reload")) {
     const std::string when = "after you have removed the cause";

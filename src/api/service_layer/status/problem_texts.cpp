@@ -201,7 +201,7 @@ std::string ProblemTexts::hint_of(const ProblemRow& row) const {
     return is_service_name(row.id.scope.service) ? "deploy ls " + row.id.scope.service : "deploy ls";
   if (const std::string_view command = command_of_kind(kind); !command.empty()) return std::string(command);
   if (row.id.is(ProblemCode::deployed_files_edited) || row.id.is(ProblemCode::deployed_version_missing) ||
-      row.id.is(ProblemCode::deployments_not_saved))
+      row.id.is(ProblemCode::package_lost) || row.id.is(ProblemCode::deployments_not_saved))
     return "deploy ls";
   const bool is_raised = row.id.is(ProblemCode::service_raised);
   if (kind == "service" || (row.detail && !is_raised)) return "services " + cell_text(row.service);
