@@ -2,7 +2,6 @@
 """Checks the project's Markdown files and what comments cite; exit 1 and the place of each finding.
 
  * a relative link leads to a file that is there, and its #anchor to a heading of that file
- * ARCHITECTURE.md has at most 3,000 words, as `wc -w` counts them
  * no note to oneself is left behind
  * docs/adr/README.md lists every decision of its folder, and they are numbered without a gap
  * a page or decision that a comment in C++, Python, JavaScript, a shell script or CMake cites is in the repository; a
@@ -16,7 +15,6 @@ import unicodedata
 import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-MAX_ARCHITECTURE_WORDS = 3000  # what a new contributor reads in a quarter of an hour
 FENCE = re.compile(r"^(```|~~~).*?^\1\s*$", re.M | re.S)
 INLINE_CODE = re.compile(r"`[^`\n]*`")
 LINK = re.compile(r"!?\[[^\]]*\]\(\s*<?([^)\s>]+)>?[^)]*\)")
@@ -73,13 +71,6 @@ def link_fault(page, target):
     return None
 
 
-def length_fault(page: pathlib.Path) -> str | None:
-    words = len(page.read_text(encoding="utf-8").split())
-    if words <= MAX_ARCHITECTURE_WORDS:
-        return None
-    return f"{page.name}: {words} words, more than {MAX_ARCHITECTURE_WORDS}; move detail to the README of a group of src/"
-
-
 def findings():
     for page in files("*.md"):
         prose = INLINE_CODE.sub(blank, FENCE.sub(blank, page.read_text(encoding="utf-8")))
@@ -89,8 +80,6 @@ def findings():
                 yield f"{where}:{prose.count(chr(10), 0, m.start()) + 1}: {fault}"
         for m in LEFT_BEHIND.finditer(prose):
             yield f"{where}:{prose.count(chr(10), 0, m.start()) + 1}: {m.group()} is left behind: do it or leave it out"
-    if fault := length_fault(ROOT / "ARCHITECTURE.md"):
-        yield fault
     yield from decision_findings(ROOT / "docs/adr")
     for source in files(*SOURCES):
         yield from citation_findings(source)

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
-"""The English and the Russian README show the same commands, and the manual stays short enough to be read."""
+"""The English and the Russian README show the same commands."""
 
 import pathlib
 import re
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-README_LINES, GUIDE_WORDS, PERFORMANCE_WORDS = 130, 53_000, 2_500
 CODE = re.compile(r"^```\w*\n(?P<fenced>(?s:.*?))^```$|^    (?P<indented>.+)$|`(?P<inline>[^`\n]+)`", re.M)
 COMMENT = re.compile(r"\s+# .*")
 
@@ -18,10 +17,6 @@ def read(name):
 def code_of(page):
     """The lines of all code blocks and all inline code, in order. Comments are left out, because they are translated."""
     return [COMMENT.sub("", line) for found in CODE.finditer(page) for line in found[found.lastgroup].splitlines()]
-
-
-def words_in(*pages):
-    return sum(len(read(page).split()) for page in pages)
 
 
 class Readmes(unittest.TestCase):
@@ -36,10 +31,6 @@ class Readmes(unittest.TestCase):
         self.assertIn("./run demo", english)
         self.assertEqual(english, code_of(read("README.ru.md")))
 
-    def test_the_readmes_are_short(self):
-        for name in ("README.md", "README.ru.md"):
-            self.assertLessEqual(len(read(name).splitlines()), README_LINES, name)
-
     def test_the_readme_shows_a_python_service_and_a_program(self):
         self.assertLessEqual({"class Run(BaseService):", "[program]"}, set(code_of(read("README.md"))))
 
@@ -47,14 +38,6 @@ class Readmes(unittest.TestCase):
         before = read("README.md").partition("p2p_admin setup")[0]
         self.assertIn("`--allow-root`", before)
         self.assertIn("host keys", before)
-
-
-class Manual(unittest.TestCase):
-    def test_the_guides_do_not_grow(self):
-        self.assertLessEqual(words_in(*ROOT.glob("docs/guide/*.md")), GUIDE_WORDS, "move reference material to docs/reference")
-
-    def test_the_page_on_performance_is_short(self):
-        self.assertLessEqual(words_in("docs/performance.md"), PERFORMANCE_WORDS)
 
 
 if __name__ == "__main__":

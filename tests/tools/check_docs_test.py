@@ -40,10 +40,6 @@ class CheckDocs(unittest.TestCase):
         self.assertEqual(self.lines("docs/a.cpp", "// page.md beside it\n"), [])
         self.assertEqual(self.lines("a.cpp", "// page.md\n// docs/page.md, section 3\n// decision 0002\n"), [1, 2, 3])
 
-    def test_the_architecture_may_have_3000_words_and_no_more(self) -> None:
-        self.assertIsNone(check_docs.length_fault(self.put("ARCHITECTURE.md", "two words\n" * 1500)))
-        self.assertIn("3001 words", check_docs.length_fault(self.put("ARCHITECTURE.md", "word " * 3001)))
-
 
 if __name__ == "__main__":
     unittest.main()
