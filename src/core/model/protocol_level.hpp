@@ -60,7 +60,7 @@ inline constexpr int var_reload_level = 15;          ///< `reload` of a variable
 inline constexpr int var_types_level = 15;           ///< types in `vars` of service.toml
 inline constexpr int teams_level = 16;               ///< single sign-on, groups and the rules of auditors
 
-// Not yet released
+// Release 1.5.0
 inline constexpr int batch_routes_level = 17;        ///< the routes of /batch
 inline constexpr int data_archive_level = 17;        ///< `service backup` and `service restore`
 inline constexpr int data_reports_level = 17;        ///< copies report whether they have data
