@@ -2,6 +2,7 @@
 """Checks the project's Markdown files and what comments cite; exit 1 and the place of each finding.
 
  * a relative link leads to a file that is there, and its #anchor to a heading of that file
+ * the index, a section page or the README of its folder links to each page under docs/, so that readers can find it
  * no note to oneself is left behind
  * docs/adr/README.md lists every decision of its folder, and they are numbered without a gap
  * a page or decision that a comment in C++, Python, JavaScript, a shell script or CMake cites is in the repository; a
@@ -20,6 +21,8 @@ INLINE_CODE = re.compile(r"`[^`\n]*`")
 LINK = re.compile(r"!?\[[^\]]*\]\(\s*<?([^)\s>]+)>?[^)]*\)")
 HEADING = re.compile(r"^#{1,6}\s+(.*?)\s*#*\s*$", re.M)
 LEFT_BEHIND = re.compile(r"\b(TODO|FIXME|XXX|TBD|lorem ipsum)\b", re.I)
+INDEX = "docs/README.md"
+SECTIONS = [f"docs/{name}.md" for name in ("start", "services", "machines", "operating", "reference", "internals")]
 
 # What a source file has besides code, each from where the one before ends, so that a "//" in a string begins no comment.
 STRING = r'"(?:\\.|[^"\\\n])*"|'
@@ -57,11 +60,19 @@ def anchors(text):
     return seen
 
 
+def prose_of(page):
+    return INLINE_CODE.sub(blank, FENCE.sub(blank, page.read_text(encoding="utf-8")))
+
+
+def linked_path(page, parts):
+    return (page.parent / urllib.parse.unquote(parts.path)).resolve() if parts.path else page
+
+
 def link_fault(page, target):
     parts = urllib.parse.urlsplit(target)
     if parts.scheme or parts.netloc:
         return None
-    path = (page.parent / urllib.parse.unquote(parts.path)).resolve() if parts.path else page
+    path = linked_path(page, parts)
     if not path.exists():
         return f"there is no {target}"
     if not path.is_relative_to(ROOT):
@@ -73,16 +84,37 @@ def link_fault(page, target):
 
 def findings():
     for page in files("*.md"):
-        prose = INLINE_CODE.sub(blank, FENCE.sub(blank, page.read_text(encoding="utf-8")))
+        prose = prose_of(page)
         where = page.relative_to(ROOT)
         for m in LINK.finditer(prose):
             if fault := link_fault(page, m.group(1)):
                 yield f"{where}:{prose.count(chr(10), 0, m.start()) + 1}: {fault}"
         for m in LEFT_BEHIND.finditer(prose):
             yield f"{where}:{prose.count(chr(10), 0, m.start()) + 1}: {m.group()} is left behind: do it or leave it out"
+    yield from unlisted_findings(files("*.md"))
     yield from decision_findings(ROOT / "docs/adr")
     for source in files(*SOURCES):
         yield from citation_findings(source)
+
+
+def listed_by(page):
+    """The other files of the project that a page links to."""
+    targets = (urllib.parse.urlsplit(target) for target in LINK.findall(prose_of(page)))
+    return {linked_path(page, parts) for parts in targets if not parts.scheme and not parts.netloc} - {page}
+
+
+def unlisted_findings(pages):
+    """Leaves out the decisions, whose list has its own check."""
+    manual = [page for page in pages if page.is_relative_to(ROOT / "docs") and not page.is_relative_to(ROOT / "docs/adr")]
+    listed = {ROOT / INDEX}
+    for page in manual:
+        if page.relative_to(ROOT).as_posix() in (INDEX, *SECTIONS):
+            listed |= listed_by(page)
+        elif page.name == "README.md":
+            listed |= {target for target in listed_by(page) if target.parent == page.parent}
+    for page in manual:
+        if page not in listed:
+            yield f"{page.relative_to(ROOT)}: no list of pages links to it; add it to a section page or to its folder's README.md"
 
 
 def decision_findings(folder):

@@ -10,7 +10,9 @@ add_test(NAME guide.readmes COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAK
 set_tests_properties(guide.self guide.readmes PROPERTIES LABELS check TIMEOUT 60)
 file(GLOB readmes CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/README*.md)
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/*.md)
-list(FILTER pages EXCLUDE REGEX "^docs/(adr/|protocol/|glossary|README)")   # these have nothing to run
+# These have nothing to run.
+list(FILTER pages EXCLUDE REGEX "^docs/(adr/|protocol/)")
+list(FILTER pages EXCLUDE REGEX "^docs/(README|start|services|machines|operating|reference|internals|glossary)\\.md$")
 foreach(guide ${pages} ${readmes})
   string(REGEX REPLACE "^docs/(guide/)?|\\.md$" "" name ${guide})
   string(REPLACE "/" "." name ${name})
