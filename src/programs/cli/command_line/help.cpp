@@ -20,6 +20,10 @@ constexpr std::pair<Group, std::string_view> groups[] = {{Group::run, "Run a nod
                                                          {Group::act, "Act on services and machines"},
                                                          {Group::set_up, "Set up and manage access"}};
 
+/// In the order in which a newcomer needs them. Each is listed again in its group.
+constexpr std::string_view first_commands[] = {"coordinator", "worker", "new",  "call", "setup",
+                                               "deploy",      "status", "logs", "run",  "ui"};
+
 constexpr std::string_view top_examples = R"(Examples
   p2p_admin coordinator --verbose
   p2p_admin worker --coord 127.0.0.1:8001 --port 8002
@@ -89,12 +93,18 @@ std::string shown_name(const Command& command) {
   return std::string(command.name);
 }
 
+std::string command_entry(const Command& command) {
+  return entry("  " + shown_name(command), command.purpose, name_column);
+}
+
 std::string list_of_commands() {
-  std::string text;
+  std::string text = "Start here (all commands follow, by topic)\n";
+  for (const std::string_view name : first_commands) text += command_entry(*find_command(name));
+  text += '\n';
   for (const auto& [group, title] : groups) {
     std::string rows;
     for (const Command& command : commands())
-      if (command.group == group) rows += entry("  " + shown_name(command), command.purpose, name_column);
+      if (command.group == group) rows += command_entry(command);
     if (!rows.empty()) text += fmt::format("{}\n{}\n", title, rows);
   }
   return text;
