@@ -2,7 +2,8 @@
 # those of packaging/, make the Debian packages p2p-admin and p2p-admin-dev (`./run package`).
 #
 #   bin/                     p2p_admin, p2p_as_root
-#   lib/p2p_admin/           what the program starts and loads: libp2psdk.so, the host of isolated services, python/, node/
+#   libexec/p2p_admin/       the helper programs. SELinux labels files as executables here, but not in lib/.
+#   lib/p2p_admin/           what the program loads: libp2psdk.so, python/, node/; and a link to each helper program
 #   lib/python3/dist-packages/  the Python client, where Debian's python3 finds it if the prefix is /usr
 #   include/p2p_admin/       the SDK for C++: component p2p-admin-dev, like the next
 #   lib/cmake/p2p/           find_package(p2p)
@@ -16,6 +17,7 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   return()
 endif()
 set(private lib/p2p_admin)
+set(helpers libexec/p2p_admin)
 set(sdk ${PROJECT_SOURCE_DIR}/sdk)
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME p2p-admin)
@@ -46,15 +48,29 @@ function(p2p_install_binary target destination runpath)
   endif()
 endfunction()
 
+# Links lib/p2p_admin/PATH, where releases up to 1.4.0 have a helper program, to libexec/p2p_admin/NAME. People's scripts use
+# that path, and so does a node of such a release until the upgrade restarts it. Further arguments are passed to `install`.
+function(p2p_install_link path name)
+  get_filename_component(folder ${private}/${path} DIRECTORY)
+  file(RELATIVE_PATH target /${folder} /${helpers}/${name})
+  file(MAKE_DIRECTORY ${texts}/links/${folder})
+  file(CREATE_LINK ${target} ${texts}/links/${private}/${path} SYMBOLIC)
+  install(FILES ${texts}/links/${private}/${path} DESTINATION ${folder} ${ARGN})
+endfunction()
+
 # Debug information is most of the size, and names the files of the build.
 install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)")
 install(CODE "set(CMAKE_INSTALL_DO_STRIP ON)" COMPONENT p2p-admin-dev)
 p2p_install_binary(p2p_admin bin "$ORIGIN/../${private}")
 p2p_install_binary(p2p_as_root bin "")
-p2p_install_binary(p2p_launch ${private} "")
-p2p_install_binary(p2p_service_host ${private} "$ORIGIN")
+p2p_install_binary(p2p_launch ${helpers} "")
+p2p_install_binary(p2p_service_host ${helpers} "$ORIGIN/../../${private}")
 # A user cannot trace a program that it cannot read, so a service cannot take over a runner while that starts.
-p2p_install_binary(p2p_runner_program ${private} "$ORIGIN" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_EXECUTE WORLD_EXECUTE)
+p2p_install_binary(p2p_runner_program ${helpers} "$ORIGIN/../../${private}"
+  PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_EXECUTE WORLD_EXECUTE)
+foreach(program p2p_launch p2p_service_host p2p_runner)
+  p2p_install_link(${program} ${program})
+endforeach()
 p2p_install_binary(p2psdk ${private} "")
 p2p_install_binary(p2p_codec ${private}/python "")
 install(DIRECTORY ${sdk}/python/service_framework DESTINATION ${private}/python PATTERN __pycache__ EXCLUDE)

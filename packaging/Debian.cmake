@@ -8,15 +8,19 @@ install(FILES ${packaging}/p2p-admin@.service ${packaging}/p2p-admin-root.socket
   ${packaging}/p2p-admin-prometheus.service ${packaging}/p2p-admin-prometheus.timer
   ${packaging}/p2p-admin-nginx.path ${packaging}/p2p-admin-nginx.service
   DESTINATION lib/systemd/system ${system})
-install(PROGRAMS ${packaging}/reload ${packaging}/reload-nginx ${packaging}/activate ${packaging}/end-programs DESTINATION ${private} ${system})
-install(DIRECTORY ${packaging}/upgrade ${packaging}/patch ${packaging}/prometheus DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE
-  PATTERN start PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+foreach(script reload reload-nginx activate end-programs)
+  install(PROGRAMS ${packaging}/${script} DESTINATION ${helpers} ${system})
+  p2p_install_link(${script} ${script} ${system})
+endforeach()
+foreach(program upgrade patch prometheus)
+  install(DIRECTORY ${packaging}/${program} DESTINATION ${private} ${system} PATTERN __pycache__ EXCLUDE)
+  install(PROGRAMS ${packaging}/start-python DESTINATION ${helpers} RENAME ${program} ${system})
+  p2p_install_link(${program}/start ${program} ${system})
+endforeach()
 # No conffile: `setup` edits it, so dpkg would ask about it whenever the template changes. postinst copies it.
 install(FILES ${packaging}/config.toml DESTINATION share/p2p_admin ${system})
 install(PROGRAMS ${packaging}/runbooks/mail.sh DESTINATION share/p2p_admin/runbooks ${system})
 install(FILES ${packaging}/needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME p2p-admin.conf ${system})
-install(PROGRAMS ${packaging}/upgrade/start DESTINATION ${private}/patch ${system})
-install(PROGRAMS ${packaging}/upgrade/start DESTINATION ${private}/prometheus ${system})
 install(DIRECTORY DESTINATION /etc/p2p_admin/services ${system})
 foreach(package p2p-admin p2p-admin-dev)
   set(place COMPONENT ${package} EXCLUDE_FROM_ALL)

@@ -30,11 +30,11 @@ set -- install
 %include %{p2p_check_state}
 
 %posttrans
-/usr/lib/p2p_admin/activate
+/usr/libexec/p2p_admin/activate
 
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
-  /usr/lib/p2p_admin/end-programs
+  /usr/libexec/p2p_admin/end-programs
   systemctl stop p2p-admin-root.socket p2p-admin-disks.socket p2p-admin-prometheus.timer p2p-admin-nginx.path 'p2p-admin@*.service'
   systemctl stop p2p-admin-launch.socket p2p-admin-end-programs.service 'p2p-admin-service-*.service'
   rm -f /etc/systemd/system/*.wants/p2p-admin[-@]* /run/p2p-admin-end-programs
@@ -46,6 +46,7 @@ if [ "$1" = 0 ]; then set -- erase; else set -- upgrade; fi
 
 %files -f files
 /usr/lib/p2p_admin
+/usr/libexec/p2p_admin
 /usr/lib/python3/dist-packages/p2p_client
 /usr/share/ansible/collections/ansible_collections/p2p_admin
 /usr/share/p2p_admin

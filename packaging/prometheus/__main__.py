@@ -2,7 +2,7 @@
 
 p2p-admin-prometheus.timer runs it every minute, as a user who has logged in (docs/guide/monitoring.md). A file that cannot be
 updated stays as it is, so Prometheus keeps its targets while the coordinators are off.
-Example: /usr/lib/p2p_admin/prometheus/start /var/lib/prometheus/p2p_admin
+Example: /usr/libexec/p2p_admin/prometheus /var/lib/prometheus/p2p_admin
 """
 
 import argparse

@@ -139,7 +139,7 @@ class Adoption(ProgramCase):
         self.ctl.put("/opt/played.py", PLAYED_RUNNER)
         self.ctl.put("/opt/played", '#!/bin/sh\nexec python3 /opt/played.py "$1" 1000000\n', 0o755)
         self.ctl.put("/etc/systemd/system/p2p-admin-service-loud@.service.d/played.conf",
-                     "[Service]\nBindReadOnlyPaths=/opt/played:/usr/lib/p2p_admin/p2p_runner\n")
+                     "[Service]\nBindReadOnlyPaths=/opt/played:/usr/libexec/p2p_admin/p2p_runner\n")
         self.ctl.run("systemctl daemon-reload")
         self.write("/root/loud")
         self.assertIn("too many messages", self.ctl.run("! p2p_admin deploy /root/loud --yes 2>&1").out)

@@ -59,7 +59,7 @@ class Runner(AccountCase):
 
     def test_a_service_cannot_enter_a_runner_that_has_not_yet_protected_itself(self):
         self.deploy("early", files={"enter.py": ENTER_A_STARTING_PROGRAM})
-        for program, expected in ("/bin/true", "opened"), ("/usr/lib/p2p_admin/p2p_runner", "denied"):
+        for program, expected in ("/bin/true", "opened"), ("/usr/libexec/p2p_admin/p2p_runner", "denied"):
             self.assertIn(expected, str(self.shell("early", f"python3 enter.py {program}")))
 
     def test_a_crash_has_its_signal_and_last_line_and_leaves_nothing(self):

@@ -6,8 +6,9 @@ import unittest
 from testbed import TREE
 from testbed.local.installed import put, run, temporary_folder
 
-RUNPATHS = {"p2p_admin": ["$ORIGIN/../lib/p2p_admin"], "p2p_as_root": [], "p2p_service_host": ["$ORIGIN"],
-            "p2p_launch": [], "p2p_runner": ["$ORIGIN"], "libp2psdk.so": [], "libp2ptesting.so": [], "_p2p_codec.abi3.so": []}
+RUNPATHS = {"p2p_admin": ["$ORIGIN/../lib/p2p_admin"], "p2p_as_root": [], "p2p_launch": [],
+            "p2p_service_host": ["$ORIGIN/../../lib/p2p_admin"], "p2p_runner": ["$ORIGIN/../../lib/p2p_admin"],
+            "libp2psdk.so": [], "libp2ptesting.so": [], "_p2p_codec.abi3.so": []}
 
 
 def is_binary(path):
@@ -21,7 +22,7 @@ def is_binary(path):
 
 
 def binaries_in(folder):
-    return [path for path in folder.rglob("*") if path.is_file() and is_binary(path)]
+    return [path for path in folder.rglob("*") if path.is_file() and not path.is_symlink() and is_binary(path)]
 
 
 def runpath_of(path):

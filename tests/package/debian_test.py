@@ -30,6 +30,8 @@ esac
 IN_ROOT = """root=$1; shift
 mount -t proc proc "$root/proc" && mount --rbind /dev "$root/dev" && exec chroot "$root" "$@"
 """
+RELEASED_HELPERS = ("p2p_launch", "p2p_runner", "p2p_service_host", "reload", "reload-nginx", "activate", "end-programs",
+                    "upgrade/start", "patch/start", "prometheus/start")
 TOOLS = [name for name in ("mmdebstrap", "lintian", "systemd-analyze") if shutil.which(name) is None]
 
 
@@ -51,6 +53,18 @@ class Checked(unittest.TestCase):
         for name in ("p2p-admin", "p2p-admin-dev"):
             run("lintian", "--fail-on", "error", "--allow-root", package(name))
             self.assertLess(package(name).stat().st_size, 15 << 20)
+
+    def test_programs_are_where_selinux_expects_them_and_their_released_paths_lead_there(self):
+        root = temporary_folder(self).resolve()
+        run("dpkg-deb", "--extract", package("p2p-admin"), root)
+        private, helpers = root / "usr/lib/p2p_admin", root / "usr/libexec/p2p_admin"
+        files = [path for path in private.rglob("*") if path.is_file() and not path.is_symlink()]
+        self.assertEqual([path for path in files if path.stat().st_mode & 0o111 and path.suffix != ".so"], [])
+        for path in RELEASED_HELPERS:
+            self.assertEqual((private / path).resolve(strict=True), helpers / path.removesuffix("/start"))
+            self.assertTrue(os.access(private / path, os.X_OK), path)
+        for unit in (root / "usr/lib/systemd/system").iterdir():
+            self.assertNotIn("/usr/lib/p2p_admin", unit.read_text(), unit.name)
 
     def test_the_unit_is_sandboxed(self):
         run("systemd-analyze", "security", "--offline=yes", "--threshold=40", UNIT)

@@ -86,7 +86,7 @@ void find_sdk(Config& config) {
       {program / "sdk/include", program / "libp2psdk.so", program / "sdk/python",
        program / "p2p_service_host"},
       {program / "../include/p2p_admin", program / "../lib/p2p_admin/libp2psdk.so",
-       program / "../lib/p2p_admin/python", program / "../lib/p2p_admin/p2p_service_host"},
+       program / "../lib/p2p_admin/python", program / "../libexec/p2p_admin/p2p_service_host"},
   };
   for (const auto& [include, library, python, host] : places) {
     if (!std::filesystem::exists(is_portable_build ? python : library, error)) continue;

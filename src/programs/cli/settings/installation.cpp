@@ -8,6 +8,12 @@ std::filesystem::path own_program_path() {
   return std::filesystem::read_symlink("/proc/self/exe", ignored);
 }
 
+std::filesystem::path existing_in_prefix(std::string_view folder, std::string_view name) {
+  const std::filesystem::path path = own_program_path().parent_path().parent_path() / folder / name;
+  std::error_code ignored;
+  return std::filesystem::exists(path, ignored) ? path : std::filesystem::path();
+}
+
 }  // namespace
 
 bool is_installed_program() {
@@ -18,9 +24,11 @@ bool is_installed_program() {
 }
 
 std::filesystem::path packaged_file(std::string_view name) {
-  const std::filesystem::path path = own_program_path().parent_path().parent_path() / "lib/p2p_admin" / name;
-  std::error_code ignored;
-  return std::filesystem::exists(path, ignored) ? path : std::filesystem::path();
+  return existing_in_prefix("lib/p2p_admin", name);
+}
+
+std::filesystem::path packaged_helper(std::string_view name) {
+  return existing_in_prefix("libexec/p2p_admin", name);
 }
 
 }  // namespace p2p

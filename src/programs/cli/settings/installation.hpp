@@ -12,4 +12,7 @@ namespace p2p {
 /// The path of a file in lib/p2p_admin next to the program's folder; empty if it does not exist.
 [[nodiscard]] std::filesystem::path packaged_file(std::string_view name);
 
+/// The same for a helper program, in libexec/p2p_admin.
+[[nodiscard]] std::filesystem::path packaged_helper(std::string_view name);
+
 }  // namespace p2p

@@ -10,7 +10,7 @@
 namespace p2p {
 
 Error exec_packaged_program(std::string_view folder, std::span<const std::string> arguments) {
-  std::vector<std::string> words{packaged_file(std::string(folder) + "/start").string()};
+  std::vector<std::string> words{packaged_helper(folder).string()};
   if (!is_installed_program() || words.front().empty())
     return Error(Errc::unavailable,
                  "the p2p_admin in root's PATH is not from a package or the archive; nothing was changed");
