@@ -21,7 +21,7 @@ def compare_output(fleet, rounds, way, client, host, *options):
                 "ssh": [*fleet.ssh, host.address, "cat", source]}
     title = " ".join([f"{OUTPUT_BYTES // 10**6} MB of output {way} {ROUND_TRIP_MS} ms away", *options])
     table = fleet.compare(title, commands, lambda output: output == text, rounds, client)
-    return table | {"goals": [goal(f"{title} beside ssh", 1 / table["rows"]["ssh"]["ratio"], 1.1, "x")]}
+    return table | {"goals": [goal(f"{title} beside ssh", table["rows"]["ssh"]["ratio"], 1.1, "x")]}
 
 
 def output_tables(fleet, rounds, options=()):
@@ -71,7 +71,7 @@ def copy_tables(fleet, rounds):
             random_file(source / str(i // 100) / str(i), 1 + i * 397 % (kib * 1024))
         title = f"{FILES} files of up to {kib} KiB from a laptop {ROUND_TRIP_MS} ms away"
         table = fleet.compare(title, commands, has_arrived, rounds)
-        yield table | {"goals": [goal(f"cp of {title} beside rsync", 1 / table["rows"]["rsync"]["ratio"], 1.1, "x")]}
+        yield table | {"goals": [goal(f"cp of {title} beside rsync", table["rows"]["rsync"]["ratio"], 1.1, "x")]}
 
 
 def distance_tables(place, full):

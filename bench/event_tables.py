@@ -76,8 +76,8 @@ def rates(nodes: Nodes, moleculer: Moleculer, rounds: int) -> Table:
         print(f"  {name:<20}{row['per_s']:>10.0f}{row['cpu_us']:>24.2f}")
     bounds = [("C++ events", "Moleculer events", 3), ("C++ events", "C++ calls", 0.8), ("Python events", "Python calls", 0.8),
               ("audited C++ events", "audited C++ calls", 0.8)]
-    goals = [goal(f"{ours} to {other}, per second", statistics.median(run[ours]["per_s"] / run[other]["per_s"] for run in runs),
-                  bound, "x", ">=") for ours, other, bound in bounds]
+    goals = [goal(f"{ours} to {other}, time", statistics.median(run[other]["per_s"] / run[ours]["per_s"] for run in runs),
+                  1 / bound, "x") for ours, other, bound in bounds]
     return {"case": "events", "rows": rows, "goals": goals}
 
 

@@ -59,13 +59,13 @@ class Fleet:
         return float(ended) - float(began)
 
     def compare(self, title, commands, has_worked, rounds, client=None):
-        """Returns the median of each tool's time, and of its ratio to ours. The first turn is not counted."""
+        """Returns the median of each tool's time, and of our time divided by it. The first turn is not counted."""
         commands = {name: argv for name, argv in commands.items() if name != "Ansible" or "P2P_BENCH_ROWS" not in os.environ}
         turns = [{name: self.seconds(argv, has_worked, client or self.client) for name, argv in commands.items()}
                  for _ in range(rounds + 1)][1:]
         rows = {name: {"seconds": statistics.median(turn[name] for turn in turns),
-                       "ratio": statistics.median(turn[name] / turn[OURS] for turn in turns)} for name in commands}
-        print(f"\n{title}: median of {rounds} turns")
+                       "ratio": statistics.median(turn[OURS] / turn[name] for turn in turns)} for name in commands}
+        print(f"\n{title}: median of {rounds} turns, and our time divided by each")
         for name, row in rows.items():
             print(f"  {name:<22}{row['seconds']:>9.4f} s{row['ratio']:>9.2f}x", flush=True)
         return {"case": title, "rows": rows}
@@ -80,13 +80,13 @@ def one_machine_table(fleet, rounds):
     commands = {OURS: [BUILD / "p2p_admin", "run", "--node", host.name, "--", "echo", "hi"],
                 "ssh": [*fleet.ssh, host.address, "echo hi"]}
     table = fleet.compare("echo hi on one machine", commands, has_lines("hi", 1), ROUNDS_ON_ONE)
-    return table | {"goals": [goal("run on one machine beside ssh", 1 / table["rows"]["ssh"]["ratio"], 1.5, "x")]}
+    return table | {"goals": [goal("run on one machine beside ssh", table["rows"]["ssh"]["ratio"], 1.5, "x")]}
 
 
 def run_table(fleet, rounds):
     count, rounds = len(fleet.workers), ROUNDS_WITHOUT_ANSIBLE if "P2P_BENCH_ROWS" in os.environ else rounds
     table = fleet.compare(f"echo hi on {count} machines", fleet.commands("echo hi"), has_lines("hi", count), rounds)
-    return table | {"goals": [goal(f"clush beside run on {count} machines", table["rows"]["clush"]["ratio"], 10, "x", ">=")]}
+    return table | {"goals": [goal(f"run on {count} machines beside clush", table["rows"]["clush"]["ratio"], 0.1, "x")]}
 
 
 def output_table(fleet, rounds):
@@ -113,7 +113,7 @@ def copy_table(fleet, rounds):
                 "clush, then sync": ["sh", "-c", " && ".join(shlex.join(map(str, argv)) for argv in (copy, sync))],
                 "Ansible": [*fleet.ansible, "-m", "copy", "-a", f"src={source} dest={target}"]}
     table = fleet.compare(f"{FILE_BYTES // 10**6} MB to {len(fleet.workers)} machines", commands, has_arrived, rounds)
-    return table | {"goals": [goal(f"{name} beside cp", table["rows"][name]["ratio"], 2, "x", ">=")
+    return table | {"goals": [goal(f"cp beside {name}", table["rows"][name]["ratio"], 0.5, "x")
                               for name in commands if name.endswith("sync")]}
 
 

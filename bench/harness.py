@@ -224,5 +224,5 @@ def compare(title, servers, connections, pipeline, rounds, seconds):
 def goal(text, value, bound, unit="", better="<="):
     """One line of a verdict: the figure beside what was promised."""
     held = value <= bound if better == "<=" else value >= bound
-    print(f"  {'holds ' if held else 'MISSED'}  {text}: {value:.3g}{unit} (goal {better} {bound}{unit})", flush=True)
+    print(f"  {'holds ' if held else 'MISSED'}  {text}: {value:.3g}{unit} (goal {better} {round(bound, 3)}{unit})", flush=True)
     return {"goal": text, "value": value, "bound": bound, "unit": unit, "held": held}

@@ -108,9 +108,8 @@ def ping(contenders, nodes, full):
             if connections == 64:
                 table["goals"] += [
                     goal("CPU of nginx return 200", mine["cpu_ratio"] / row(table, "nginx return 200")["cpu_ratio"], 0.95, "x"),
-                    goal("CPU of node http to ours", row(table, "node http")["cpu_ratio"] / mine["cpu_ratio"], 4, "x", ">="),
-                    goal("CPU of FastAPI to ours", row(table, "FastAPI + uvicorn")["cpu_ratio"] / mine["cpu_ratio"], 10, "x",
-                         ">=")]
+                    goal("CPU of node http", mine["cpu_ratio"] / row(table, "node http")["cpu_ratio"], 0.25, "x"),
+                    goal("CPU of FastAPI", mine["cpu_ratio"] / row(table, "FastAPI + uvicorn")["cpu_ratio"], 0.1, "x")]
         tables[title] = table
     return list(tables.values())
 
@@ -157,7 +156,7 @@ def two_loops(stack, place, full):
     table["shares"] = sorted(round(100 * one / sum(used)) for one in used)
     print("  shares of the two loops: " + " and ".join(f"{share} %" for share in table["shares"]))
     one, two = (row(table, s.name) for s in servers)
-    table["goals"] = [goal("work of two loops to one", two["per_s"] / one["per_s"], 1.8, "x", ">="),
+    table["goals"] = [goal("time per request with two loops, relative to one", one["per_s"] / two["per_s"], 1 / 1.8, "x"),
                       goal("CPU a request", two["cpu_ratio"], 1.1, "x")]
     return [table]
 

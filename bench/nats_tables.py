@@ -67,10 +67,10 @@ def start_nats(stack: contextlib.ExitStack, sender: Any, receiver: Any, port: in
 def compare(contenders: dict[str, Contender], in_flight: int, rounds: int) -> dict[str, Figures]:
     """A first round warms up."""
     turns = [{name: each.measure(in_flight) for name, each in contenders.items()} for _ in range(1 + rounds)][1:]
-    print(f"  {f'{in_flight} in flight':<16}{'1/s':>8}{'CPU of servers, µs':>20}{'of Node.js':>12}{'ours to this':>14}")
+    print(f"  {f'{in_flight} in flight':<16}{'1/s':>8}{'CPU of servers, µs':>20}{'of Node.js':>12}{'time ratio':>14}")
     rows = {}
     for name in contenders:
-        figures = [turn[name] | {"ratio": turn["p2p_admin"]["per_s"] / turn[name]["per_s"]} for turn in turns]
+        figures = [turn[name] | {"ratio": turn[name]["per_s"] / turn["p2p_admin"]["per_s"]} for turn in turns]
         row = rows[name] = {key: statistics.median(each[key] for each in figures) for key in figures[0]}
         print(f"    {name:<14}{row['per_s']:>8.0f}{row['server_us']:>20.1f}{row['client_us']:>12.1f}{row['ratio']:>14.2f}",
               flush=True)
@@ -89,5 +89,5 @@ def nats_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
                       "NATS, tuned": start_nats(stack, *pair, 4223, noAsyncTraces=True)}
         print(f"\ncalls between Node.js services on two machines: medians of {rounds} rounds in turns")
         many, one = compare(contenders, 100, rounds), compare(contenders, 1, rounds)
-    goals = [goal("100 calls in flight, relative to NATS", many["NATS"]["ratio"], 2.5, "x", ">=")]
+    goals = [goal("100 calls in flight, time relative to NATS", many["NATS"]["ratio"], 0.4, "x")]
     return [{"case": "nats", "100 in flight": many, "1 in flight": one, "goals": goals}]

@@ -116,7 +116,7 @@ def node_to_node(full):
         many["goals"] = [goal("calls a second", ours["per_s"], 300_000, "", ">="),
                          goal("CPU of a call, both nodes", ours["cpu_us"], 3, " us")]
         if grpc:
-            many["goals"].append(goal("calls a second to gRPC's", ratio("per_s", "gRPC async"), 12, "x", ">="))
+            many["goals"].append(goal("time per call, relative to gRPC", 1 / ratio("per_s", "gRPC async"), 1 / 12, "x"))
         else:
             print("  gRPC async: not there (libgrpc++-dev, libprotobuf-dev, protobuf-compiler-grpc)")
     return [one, many]

@@ -100,15 +100,15 @@ def compare(title: str, net: Any, rounds: int) -> dict[str, Figures]:
     """With the etcd whose socket is in the current directory. A first round warms up."""
     turns = [{name: (use_store(net, work), asyncio.run(use_etcd(work))) for name, work in WORK.items()}
              for _ in range(1 + rounds)][1:]
-    print(f"  {title:<24}{'1/s':>8}{'p50 ms':>8}{'CPU of nodes, µs':>18}{'etcd 1/s':>10}{'p50 ms':>8}{'ratio':>8}")
+    print(f"  {title:<24}{'1/s':>8}{'p50 ms':>8}{'CPU of nodes, µs':>18}{'etcd 1/s':>10}{'p50 ms':>8}{'time ratio':>12}")
     rows = {}
     for name in WORK:
         pairs = [{"per_s": rate(ours), "p50_ms": ours["p50_us"] / 1000, "cpu_us": ours["cpu_us"], "etcd_per_s": rate(etcd),
-                  "etcd_p50_ms": etcd["p50_us"] / 1000, "ratio": rate(ours) / rate(etcd)}
+                  "etcd_p50_ms": etcd["p50_us"] / 1000, "ratio": rate(etcd) / rate(ours)}
                  for ours, etcd in (turn[name] for turn in turns)]
         row = rows[name] = {key: statistics.median(pair[key] for pair in pairs) for key in pairs[0]}
         print(f"    {name:<22}{row['per_s']:>8.0f}{row['p50_ms']:>8.2f}{row['cpu_us']:>18.0f}{row['etcd_per_s']:>10.0f}"
-              f"{row['etcd_p50_ms']:>8.2f}{row['ratio']:>8.2f}", flush=True)
+              f"{row['etcd_p50_ms']:>8.2f}{row['ratio']:>12.2f}", flush=True)
     return rows
 
 
@@ -129,13 +129,13 @@ def store_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
         add_coordinators(first, net["ctl2"], net["ctl3"])
         with contextlib.chdir(next(first.state.glob("etcd/*/run"))):   # the socket's whole path is too long
             three = compare("three coordinators", net, rounds)
-    goals = [goal(text, value, bound, "x", ">=") for text, value, bound in (
-        ("writes, relative to one etcd member", one["writes"]["ratio"], 0.5),
-        ("the same when nearly full", one["writes, 95% full"]["ratio"], 0.5),
-        ("a nearly full store, relative to an empty one", one["writes, 95% full"]["per_s"] / one["writes"]["per_s"], 0.7),
+    goals = [goal(f"time for {text}", value, bound, "x") for text, value, bound in (
+        ("writes, relative to one etcd member", one["writes"]["ratio"], 2),
+        ("the same when nearly full", one["writes, 95% full"]["ratio"], 2),
+        ("a nearly full store, relative to an empty one", one["writes"]["per_s"] / one["writes, 95% full"]["per_s"], 1 / 0.7),
         ("100 in flight, relative to etcd's sequential writes",
-         one["writes, 100 in flight"]["per_s"] / one["writes"]["etcd_per_s"], 3),
+         one["writes"]["etcd_per_s"] / one["writes, 100 in flight"]["per_s"], 1 / 3),
         ("reads, relative to one etcd member", one["reads"]["ratio"], 1),
-        ("writes with three coordinators, relative to their etcd", three["writes"]["ratio"], 0.7),
+        ("writes with three coordinators, relative to their etcd", three["writes"]["ratio"], 1 / 0.7),
         ("reads with three coordinators, relative to their etcd", three["reads"]["ratio"], 1))]
     return [{"case": "store", "one coordinator": one, "three coordinators": three, "goals": goals}]
