@@ -134,7 +134,7 @@ class Logins(TeamCase):
 
     def test_unsupported_settings_of_the_provider_are_refused_with_their_remedy(self):
         for settings, remedy in (({"refuses_basic": True}, "client_secret_basic"), ({"signs_userinfo": True}, "turn off signing"),
-                                 ({"userinfo": {"groups": {"admins": {"7": "example.com"}}}}, "flat list")):
+                                 ({"userinfo": {"groups": [{"name": "admins"}]}}, "flat list")):
             device = self.member("setup", "ops")
             with self.subTest(settings), self.idp.changed(**settings):
                 self.assertIn(remedy, self.refusal("setup"))
