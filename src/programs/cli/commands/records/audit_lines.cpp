@@ -210,6 +210,9 @@ std::string text_of_outcome(const Value& record) {
   return text;
 }
 
+/// A longer outcome moves WHAT in its own line only, so that the other lines still fit on a terminal.
+constexpr std::size_t max_outcome_width = 32;
+
 std::string in_column(std::string text, std::size_t& width) {
   width = std::max(width, text_width(text));
   return text + std::string(width - text_width(text) + 2, ' ');
@@ -344,7 +347,8 @@ std::string AuditLines::text(const Value& all_records, const TableStyle& style, 
     widen(time_, local_day_and_time_text(record["ts"], style.now));
     widen(who_, text_or_none(who_did(record)));
     widen(node_, cell_text(record["node"]));
-    widen(outcome_, text_of_outcome(record));
+    if (const std::string outcome = text_of_outcome(record); text_width(outcome) <= max_outcome_width)
+      widen(outcome_, outcome);
   }
   std::string lines;
   const auto add = [&](std::string line) {
@@ -355,10 +359,11 @@ std::string AuditLines::text(const Value& all_records, const TableStyle& style, 
     add(in_column("TIME", time_) + in_column("WHO", who_) + in_column("NODE", node_) +
         in_column("OUTCOME", outcome_) + "WHAT");
   for (const Value& record : records.as_array()) {
+    std::size_t outcome_width = outcome_;
     std::string line = in_column(local_day_and_time_text(record["ts"], style.now), time_) +
                        in_column(text_or_none(who_did(record)), who_) +
                        in_column(cell_text(record["node"]), node_) +
-                       in_column(text_of_outcome(record), outcome_) + what(record);
+                       in_column(text_of_outcome(record), outcome_width) + what(record);
     if (style.wide)
       line += fmt::format("  (role {}{}, from {}, trace {})", text_or_none(record["role"]),
                           record["rule"].is_string() ? ", rule " + cell_text(record["rule"]) : "",

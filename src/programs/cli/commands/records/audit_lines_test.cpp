@@ -122,6 +122,14 @@ TEST(AuditLines, parameters_cannot_control_the_terminal) {
   EXPECT_EQ(text.find('\x1b'), std::string::npos) << text;
 }
 
+TEST(AuditLines, a_long_outcome_does_not_push_the_other_lines_off_the_terminal) {
+  Value failed = record("deploy", "shop");
+  failed.set("outcome", std::string(70, 'x'));
+  const std::string text =
+      AuditLines().text(Value::array({failed, record("deploy", "web")}), {.columns = 80});
+  EXPECT_THAT(text, testing::HasSubstr("ok       deploy web\n"));
+}
+
 TEST(AuditLines, each_record_is_a_line_with_who_where_and_what) {
   AuditLines lines;
   Value denied = record("rpc", "shop/buy@web-1");
