@@ -194,8 +194,9 @@ class UnitKind final : public JobKind {
   [[nodiscard]] Result<CallerPtr> admit(const JobSpec& spec, const Rights& rights, const CallerPtr& by,
                                         const Rights::Nodes& nodes) const override {
     if (!has_unit_scope(*by))
-      return fail(Errc::forbidden, "the token lacks the scope rpc:system/service_action or admin:broadcast",
-                  Value{{"reason", "scope"}, {"hint", "use a token that was issued with both scopes"}});
+      return fail(Errc::forbidden,
+                  "the token lacks the scope rpc:system/service_action, which admin:* does not include",
+                  Value{{"reason", "scope"}, {"hint", "a unit job needs that scope and admin:broadcast"}});
     return rights.admit(by, traits_of(spec).right, nodes);
   }
 
