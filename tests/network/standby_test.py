@@ -67,6 +67,14 @@ class Standby(StandbyCase):
         self.hub2.wait_nodes("hub2", "off", "web")
         self.hub2.run("user", "rm", "eve", "--yes")
 
+    def test_a_standby_that_has_stopped_responding_is_reported_before_it_counts_as_off(self):
+        self.start_cluster()
+        self.add_standby(self.hub2, self.hub)
+        self.hub.run("coordinators")
+        self.hub2.stop(signal.SIGKILL)
+        until(lambda: "hub2" not in self.hub.ran("nodes", "--status", "alive", "-o", "name").stdout.split(), "the suspicion")
+        self.hub.run("coordinators", code=7)
+
     def test_a_writer_that_returns_hands_over_its_revocations_and_can_become_the_standby(self):
         self.start_cluster("web")
         self.add_standby(self.hub2, self.hub)

@@ -46,6 +46,11 @@ void dismiss_recovery(Coordinators* coordinators, const RouteChange<NoBody, Reco
   finishing(change, preview)(coordinators->dismiss_recovery_warning(preview));
 }
 
+bool is_suspected(const ClusterView& view, const std::string& id) {
+  const ClusterMember* const member = view.find(id);
+  return member != nullptr && member->status == MemberStatus::suspected;
+}
+
 }  // namespace
 
 /// Gossip suspects a machine without power sooner than etcd does. A worker that reaches no coordinator has only gossip.
@@ -54,9 +59,7 @@ std::vector<std::string> Coordinators::voters() const {
       parts_.etcd != nullptr ? parts_.etcd->voters() : parts_.node.leadership.coordinators();
   const ClusterViewPtr view = parts_.node.peers.members();
   std::erase_if(ids, [&](const std::string& id) {
-    const ClusterMember* const member = view->find(id);
-    return (member != nullptr && member->status == MemberStatus::suspected) ||
-           (parts_.etcd == nullptr && !is_alive(id));
+    return is_suspected(*view, id) || (parts_.etcd == nullptr && !is_alive(id));
   });
   return ids;
 }
@@ -106,11 +109,13 @@ CoordinatorReport Coordinators::report() const {
   const char* const other_role = is_elected ? "voter" : "standby";
   for (const AccessTable::Coordinator& coordinator : all) {
     const bool votes = group && std::ranges::count(voting, coordinator.node_id) > 0;
-    whole.coordinators.push_back({.node_id = coordinator.node_id,
-                                  .address = coordinator.address,
-                                  .role = coordinator.node_id == writer ? "writer" : other_role,
-                                  .status = votes || is_alive(coordinator.node_id) ? "running" : "off",
-                                  .votes = group ? std::optional(votes) : std::nullopt});
+    whole.coordinators.push_back(
+        {.node_id = coordinator.node_id,
+         .address = coordinator.address,
+         .role = coordinator.node_id == writer ? "writer" : other_role,
+         .status = votes || is_alive(coordinator.node_id) ? "running" : "off",
+         .votes = group ? std::optional(votes) : std::nullopt,
+         .is_suspected = is_suspected(*parts_.node.peers.members(), coordinator.node_id)});
   }
   return whole;
 }
@@ -201,7 +206,7 @@ void add_coordinator_routes(NodeContext& node, Coordinators* coordinators) {
         {.verb = "POST", .pattern = "/admin/coordinators/handover",
          .policy = policies::manage_access, .needs_writer = true,
          .doc = {.id = "handOverWriter", .tag = "Access", .summary = "Let three or more coordinators choose another writer",
-                 .description = "It responds when the handover has begun. `GET /cluster/coordinators` shows the new writer.", .example = R"({"from": "hub"})",
+                 .description = "It responds when the handover has begun. `GET /cluster/coordinators` shows the new writer.", .example = R"({"from": "ctl-1"})",
                  .errors = {Errc::conflict, Errc::unavailable}}},
         "coordinators.handover", std::bind_front(&hand_over_writing, coordinators), name_self)),
       checked_first(is_networked, change_route<RecoveryRequest, RecoveryResponse>(

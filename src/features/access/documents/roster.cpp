@@ -14,10 +14,14 @@ constexpr std::array quorum_report_fields{
     field<&QuorumReport::alarms>("alarms", "Changes are refused while etcd has one.")};
 
 constexpr std::array coordinator_row_fields{
-    field<&CoordinatorRow::node_id>("node_id"), field<&CoordinatorRow::address>("address"),
+    field<&CoordinatorRow::node_id>("node_id"),
+    field<&CoordinatorRow::address>("address"),
     field<&CoordinatorRow::role>("role").one_of("writer|standby|voter"),
     field<&CoordinatorRow::status>("status").one_of("running|off"),
-    field<&CoordinatorRow::votes>("votes").omit_empty()};
+    field<&CoordinatorRow::votes>("votes").omit_empty(),
+    field<&CoordinatorRow::is_suspected>("suspected",
+                                         "It has stopped responding, but does not count as off yet")
+        .omit_empty()};
 
 constexpr std::array coordinator_report_fields{
     field<&CoordinatorReport::coordinators>("coordinators"),

@@ -21,6 +21,7 @@ struct QuorumReport {
 struct CoordinatorRow {
   std::string node_id{}, address{}, role{}, status{};
   std::optional<bool> votes{};
+  bool is_suspected = false;
   static const DocumentType document;
 };
 

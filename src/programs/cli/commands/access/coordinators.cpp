@@ -23,6 +23,8 @@ namespace {
 
 bool is_running_coordinator(const Value& row) { return row["status"] == Value("running"); }
 
+bool is_suspected_coordinator(const Value& row) { return row["suspected"] == Value(true); }
+
 std::string coordinators_summary(const Value& document) {
   if (const Value& quorum = document["quorum"]; !quorum.is_null()) {
     std::string text = quorum_text(quorum);
@@ -32,6 +34,9 @@ std::string coordinators_summary(const Value& document) {
     return text;
   }
   const Array& rows = document["coordinators"].as_array();
+  if (const auto silent = std::ranges::find_if(rows, &is_suspected_coordinator); silent != rows.end())
+    return cell_text((*silent)["node_id"]) +
+           " has stopped responding; unless it responds within a few seconds, it counts as off";
   const auto running = static_cast<std::size_t>(std::ranges::count_if(rows, &is_running_coordinator));
   const std::string count = fmt::format("{} of {} running; ", running, rows.size());
   if (running == 0) return count + "commands for other nodes do not work";
@@ -73,6 +78,7 @@ Result<int> show_coordinators(const Invocation& args, CliContext& cli, NodeSessi
   const Array& rows = (*document)["coordinators"].as_array();
   if (const Value& quorum = (*document)["quorum"]; !quorum.is_null())
     return is_full_quorum(quorum) ? 0 : exit_partial;
+  if (std::ranges::any_of(rows, &is_suspected_coordinator)) return exit_partial;
   return !rows.empty() && std::ranges::all_of(rows, &is_running_coordinator) ? 0 : exit_partial;
 }
 
@@ -255,7 +261,7 @@ Command coordinators_command() {
                      .value_kind = ValueKind::node}},
       .options = {refuse_outage_option, dry_run_option},
       .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin coordinators rm hub2"},
+      .examples = {"p2p_admin coordinators rm ctl-2"},
       .description =
           "Revokes its certificate. It then deletes its copy of the CA's key and exits. Of two coordinators, "
           "only the standby can be removed.\n"
@@ -293,7 +299,7 @@ Command coordinators_command() {
               "The writer changes users, labels and deployments, and admits machines. A second coordinator "
               "is its standby, which serves commands "
               "and logins. Three or more vote, and elect a new writer by themselves.\nExits with status 7 if "
-              "a coordinator is off or does not vote.",
+              "a coordinator is off, has stopped responding or does not vote.",
           .any_node = true,
           .prints_list = true};
 }
