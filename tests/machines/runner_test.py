@@ -49,9 +49,12 @@ class Runner(AccountCase):
 
     def test_it_stays_small_and_keeps_nothing_of_the_service(self):
         runner = self.pid_of(self.deploy("small", files={"large": b"x" * (10 << 20)})["unit"])
-        private = sum(int(line.split()[1]) for line in self.lines(f"grep ^Private /proc/{runner}/smaps_rollup"))
-        print(f"the runner has {private} KiB of private memory")
-        self.assertLess(private, 3 * 1024)
+        # Not Private_*, which includes the pages of programs and libraries for as long as no other process has them mapped.
+        own = sum(int(line.split()[1]) for line in self.lines(f"grep -E '^(Anonymous|Pss_Shmem):' /proc/{runner}/smaps_rollup"))
+        print(f"the runner has {own} KiB of its own memory")
+        self.assertIn(own, range(1, 1536))
+        mapped = set(self.lines(f"grep -o ' /.*' /proc/{runner}/maps"))
+        self.assertEqual({path for path in mapped if not path.strip().startswith("/usr/lib")}, set())
         self.assertNotRegex(self.ctl.run(f"ls -l /proc/{runner}/fd").out, "pipe:|memfd|deleted")
         self.assertEqual(set(self.call("small.open", paths=[f"/proc/{runner}/mem"]).values()) - {"EACCES", "ENOENT"}, set())
         self.shell("small", "setsid --fork true; setsid --fork true")
