@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The English and the Russian README show the same commands."""
+"""The English and the Russian README show the same commands and figures, and the figures are those of docs/performance.md."""
 
 import pathlib
 import re
@@ -8,6 +8,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CODE = re.compile(r"^```\w*\n(?P<fenced>(?s:.*?))^```$|^    (?P<indented>.+)$|`(?P<inline>[^`\n]+)`", re.M)
 COMMENT = re.compile(r"\s+# .*")
+FIGURE = re.compile(r"\d+(?:[.,]\d+)*(?:x| s| MiB| per second)")
 
 
 def read(name):
@@ -17,6 +18,15 @@ def read(name):
 def code_of(page):
     """The lines of all code blocks and all inline code, in order. Comments are left out, because they are translated."""
     return [COMMENT.sub("", line) for found in CODE.finditer(page) for line in found[found.lastgroup].splitlines()]
+
+
+def section(page, title):
+    return page.partition(f"\n## {title}\n")[2].partition("\n## ")[0]
+
+
+def digits_of(text):
+    """Each number without its separators, which differ between the languages."""
+    return [re.sub(r"\D", "", number) for number in re.findall(r"\d+(?:[., ]\d+)*", text)]
 
 
 class Readmes(unittest.TestCase):
@@ -38,6 +48,15 @@ class Readmes(unittest.TestCase):
         before = read("README.md").partition("p2p_admin setup")[0]
         self.assertIn("`--allow-root`", before)
         self.assertIn("host keys", before)
+
+    def test_the_figures_are_those_of_the_page_on_performance(self):
+        figures = set(FIGURE.findall(section(read("README.md"), "Performance")))
+        self.assertTrue(figures)
+        self.assertEqual(figures - set(FIGURE.findall(read("docs/performance.md"))), set())
+
+    def test_both_readmes_show_the_same_figures(self):
+        self.assertEqual(digits_of(section(read("README.md"), "Performance")),
+                         digits_of(section(read("README.ru.md"), "Производительность")))
 
 
 if __name__ == "__main__":

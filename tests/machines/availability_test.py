@@ -11,12 +11,19 @@ import unittest
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
-from testbed.systemd import images
 from testbed.systemd.machines import Machine, MachinesTest, wait_for
 from testbed.systemd.repositories import Package, publish_debs
 from testbed.systemd.upgrades import package, version_of
 
-HELLO = re.findall(r"(?s)file services/hello/main.py -->\n```python\n(.*?)```", (images.ROOT / "README.md").read_text())[0]
+HELLO = """
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    @service_method(public=True, role="viewer")
+    async def greet(self, name: str) -> dict:
+        peer = await self.proxy.system.worker.ping()  # calls the service `system` on a worker
+        return {"text": f"Hello, {name}", "from": self.node_id, "peer": peer["node_id"]}
+"""
 SERVICE = """
 import asyncio, os
 from service_framework import BaseService, service_method
@@ -153,7 +160,7 @@ class FixedCopies(AvailabilityCase):
 
 
 class MovableCopies(FixedCopies):
-    """The same with `--copies 2`, beside the README's service."""
+    """The same with `--copies 2`, beside a service that calls another node."""
 
     services = ["hello", "slow"]
 

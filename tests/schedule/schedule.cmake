@@ -122,7 +122,7 @@ set_tests_properties(network.quorum network.quorum_burst network.failover networ
 takes(400 machines.ansible machines.availability machines.availability_fixed)
 takes(200 machines.going_back machines.quorum machines.reboot machines.ssh_setup machines.units machines.upgrade)
 takes(120 machines.prometheus machines.left_data)
-takes(170 machines.application_guide)
+takes(170 machines.application_guide machines.readme)
 takes(40 machines.served_files)
 takes(60 machines.purge machines.watching)
 takes(170 machines.programs)
