@@ -256,7 +256,7 @@ Result<void> CaRotation::check_end(const CaFinishRequest& request) const {
   if (auto allowed = parts_.node.leadership.check_may_write(); !allowed) return allowed;
   if (!parts_.store.table()->authority.is_rotating())
     return fail(Errc::conflict, "the CA is not being replaced, so there is nothing to finish",
-                Value{{"hint", "p2p_admin keys rotate ca"}});
+                Value{{"hint", "to begin a replacement, run the command without --finish"}});
   if (!parts_.store.table()->users.skipped.empty())
     return fail(
         Errc::conflict,

@@ -339,7 +339,8 @@ Result<Enrolment::Admission> Enrolment::check_join(const JoinRequest& request, c
   if (parts_.is_member(node_id))
     return fail(Errc::conflict, "a running node already has the id " + node_id,
                 Value{{"hint", terms.replaces.empty()
-                                   ? "choose another name with --node-id; the join token is still valid"
+                                   ? "choose another name with --node-id, or wait a few seconds if that node "
+                                     "has just been removed; the join token is still valid"
                                    : "stop that node, or wait until 'p2p_admin nodes' shows it as dead; the "
                                      "join token is still valid"}});
   Machine machine{.name = node_id, .endpoint = from.address.unmapped(), .is_ephemeral = terms.is_ephemeral};

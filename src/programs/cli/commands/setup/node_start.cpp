@@ -111,7 +111,9 @@ Result<void> check_partners(const Value& report, const std::string& id) {
       rows, [&id](const Value& row) { return row["node_id"] == Value(id) && row["votes"] == Value(true); });
   if (report["quorum"].is_null() || (votes && report["quorum"]["state"] == Value("ok"))) return {};
   return fail(Errc::node_unreachable, "the coordinator is running, but does not vote with the others yet",
-              Value{{"hint", "it keeps trying; 'p2p_admin status' shows the cause"}});
+              Value{{"hint",
+                     "it keeps trying, and 'p2p_admin status' shows the cause; only if the others are lost "
+                     "for good, run: p2p_admin coordinators recover"}});
 }
 
 /// `is_last_try`: a failure is worth the seconds that it takes to look for its cause.
