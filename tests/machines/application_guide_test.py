@@ -11,20 +11,13 @@ import unittest
 
 from testbed.local.requester import Requester
 from testbed.systemd import images
+from testbed.systemd.application_guide import (AUTHORITY, DATABASE, DOMAIN, FOLDERS, PAGE, SECTIONS, enter_step, start_pebble,
+                                               steps_of)
 from testbed.systemd.machines import MachinesTest, wait_for
 from testbed.systemd.program_guide import EXAMPLES, blocks, enter, steps
 
-PAGE = (images.ROOT / "docs/guide/application.md").read_text()
-SECTIONS = dict(re.findall(r"(?ms)^## ([^\n]+)\n(.*?)(?=^## |\Z)", PAGE))
-FOLDERS = "notes", "notes_db", "notes_proxy", "shop_redis"
-DOMAIN = "notes.example.com"
-PEBBLE = {"listenAddress": ":14000", "managementListenAddress": ":15000", "certificate": "/root/pebble.crt",
-          "privateKey": "/root/pebble.key", "httpPort": 80, "tlsPort": 443}
 DUMP = "/var/lib/p2p_admin-services/notes_worker@8001/latest.dump"
-DATABASE = "/var/lib/p2p_admin-services/notes_db@8001/postgres"
 INSTALLED = "/etc/p2p_admin/services/notes_db"
-# These wait for the certificate, the worker, the relay, or for the cluster to notice a lost machine.
-MAY_LAG = "/health$|/notes/1$|after the backup|pg_restore|ORDER BY|p2p_admin status"
 
 
 class NewNotes(Requester):
@@ -36,7 +29,7 @@ class NewNotes(Requester):
         machine.put("/root/requester.py", (images.ROOT / "tests/testbed/local/requester.py").read_text())
 
     def results(self):
-        command = f"SSL_CERT_FILE=/root/authority.crt exec python3 /root/requester.py {self.url}"
+        command = f"SSL_CERT_FILE={AUTHORITY} exec python3 /root/requester.py {self.url}"
         with self.machine.start(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
             for line in process.stdout:
                 yield json.loads(line)
@@ -54,37 +47,22 @@ class Guide(MachinesTest):
         token = self.ctl.run("p2p_admin token join -q --uses 4").out
         for worker in workers:
             worker.run(f"p2p_admin setup worker --coord {self.ctl.address}:8001 --join-token-file -", token)
-        self.ctl.run("tar -xC /root --no-same-owner", subprocess.check_output(["tar", "-cC", EXAMPLES, *FOLDERS]))
+        self.ctl.run("tar -xC /root --no-same-owner", subprocess.check_output(["tar", "-cC", EXAMPLES, *FOLDERS, "shop_redis"]))
         self.hosts["web-1"].put("/root/ports.conf", (EXAMPLES / "notes_proxy/ports.conf").read_text())
         self.hosts["db-2"].run("systemd-sysusers --inline 'u other'")   # takes the uid that the database has on db-1
-        self.start_pebble(self.hosts["web-1"])
-
-    def start_pebble(self, proxy):
-        self.ctl.run(f"echo {proxy.address} {DOMAIN} >>/etc/hosts")
-        self.ctl.run("cd /root && openssl req -x509 -newkey rsa:2048 -nodes -keyout pebble.key -out pebble.crt -subj /CN=pebble "
-                     f"-addext subjectAltName=IP:{self.ctl.address}")
-        self.ctl.put("/root/pebble.json", json.dumps({"pebble": PEBBLE}))
-        self.ctl.run("systemd-run -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 pebble -config /root/pebble.json")
-        proxy.put("/etc/ssl/certs/pebble.pem", self.ctl.read("/root/pebble.crt"))
-        root = f"curl -fsS --cacert /root/pebble.crt -o /root/authority.crt https://{self.ctl.address}:15000/roots/0"
-        wait_for("pebble", lambda: self.ctl.succeeds(root))
-        self.ctl.put("/root/.curlrc", "cacert = /root/authority.crt\n")
-
-    def steps(self, title):
-        text = re.sub(r"ACME_CA=\S+", f"ACME_CA=https://{self.ctl.address}:14000/dir", SECTIONS[title])
-        return [step for block in blocks("text", text) for step in steps(block)]
+        self.authority = start_pebble(self.ctl, self.hosts["web-1"])
 
     def follow(self, *titles):
         for title in titles:
-            for host, command, shown in self.steps(title):
-                enter(self.hosts[host], command, shown, may_lag=re.search(MAY_LAG, command))
+            for host, command, shown in steps_of(title):
+                enter_step(self.hosts[host], re.sub(r"ACME_CA=\S+", f"ACME_CA={self.authority}", command), shown)
 
     def query(self, sql):
         command = shlex.quote(f"psql -Atc {shlex.quote(sql)} notes")
         return self.ctl.run(f"p2p_admin run --in notes_worker --raw -- {command}").out.split()
 
     def schedule(self, every_minute):
-        for _, command, _ in self.steps("Run its commands"):
+        for _, command, _ in steps_of("Run its commands"):
             if "--cron" in command:
                 enter(self.ctl, re.sub("--cron '.*?'", "--cron '* * * * *'", command) if every_minute else command, "")
 
