@@ -90,6 +90,14 @@ class ShellIn(MachinesTest):
         self.assertIn(f"*** *** {account}", replayed)
         self.assertIn(f"--replay {shell.id} (in shop)", self.ctl.run("p2p_admin audit --action channel.shell").out)
 
+    def test_it_names_the_files_and_processes_that_end_with_its_unit(self):
+        script = "echo rows | tee dump.sql /tmp/dump.sql $DATA_DIR/dump.sql; setsid sleep 600 & sleep 1"
+        for words, stdin in (("shell --in shop", script + "\n"), (f"run --in shop -- '{script}'", "")):
+            said = self.ctl.run(f"p2p_admin {words} 2>&1", stdin=stdin).out
+            self.assertIn("are discarded: /tmp/dump.sql, dump.sql;", said)
+            self.assertIn("even after nohup or setsid: sleep;", said)
+        self.assertNotIn("warning", self.ctl.run("p2p_admin run --in shop -- 'rm $DATA_DIR/dump.sql' 2>&1").out)
+
     def test_too_much_memory_kills_the_command_and_not_the_program(self):
         program = self.web.run("p2p_admin services shop -o json").out
         self.ctl.run("p2p_admin shell --in shop", code=137,

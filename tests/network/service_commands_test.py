@@ -66,6 +66,35 @@ class ServiceCommands(ApplyCase):
         self.assertIn("PASSWORD=***", stored.stdout + stored.stderr)
         self.assertNotIn(SECRET, stored.stdout + stored.stderr + self.hub.run("jobs", "show", job, "-o", "json"))
 
+    def test_files_beside_the_code_are_named_when_they_are_discarded(self):
+        ran = self.hub.ran("run", "--in", "shop", "--", 'echo rows >dump.sql; echo ale >motto; touch "$PASSWORD"')
+        self.assertEqual(ran.returncode, 0, ran)
+        self.assertIn("are discarded: ***, dump.sql", ran.stderr)
+        self.assertIn("motto; write what must last to $DATA_DIR", ran.stderr)
+        ran = self.hub.ran("run", "--in", "shop", "--", 'mkdir __pycache__; touch __pycache__/a "$DATA_DIR/kept"; cat motto; ls')
+        self.assertIn("web1 | tea\n", ran.stdout)
+        self.assertNotIn("dump.sql", ran.stdout)
+        self.assertNotIn("warning", ran.stderr)
+
+    def test_background_processes_are_named_when_they_are_killed(self):
+        for start in "", "nohup", "setsid":
+            ran = self.hub.ran("run", "--in", "shop", "--raw", "--", f"{start} sleep 600 & echo $!; sleep 0.5")
+            self.assertEqual(ran.returncode, 0, ran)
+            self.assertIn("background processes are killed, even after nohup or setsid: sleep;", ran.stderr)
+            self.assertNotIn("start it with nohup", ran.stderr)
+
+    def test_a_shell_and_a_release_command_name_what_is_lost_too(self):
+        script = "touch assets.css; setsid sleep 600 & sleep 0.5"
+        lost = r"(?s)are discarded: assets.css;.*background processes are killed.*: sleep;"
+        code, said = self.hub.tool(None, "shell", "--in", "shop", text=script + "\n")
+        self.assertEqual(code, 0, said)
+        self.assertRegex(said, lost)
+        (folder := self.hub.home / "site").mkdir()
+        (folder / "service.toml").write_text(SLEEPER + f'release = ["sh", "-c", "{script}"]\n')
+        ran = self.hub.ran("deploy", "site", "--node", "web1", "--healthy-for", "0s", "--yes")
+        self.assertEqual(ran.returncode, 0, ran)
+        self.assertRegex(ran.stdout + ran.stderr, lost)
+
     def test_a_script_gets_its_arguments_input_and_variables(self):
         self.write("load.sh", 'read line; echo "$1 $line $MODE $EXTRA"')
         code, said = self.hub.tool("env", "EXTRA=more", self.hub.program, "run", "--in", "shop", "--stdin", "--env", "EXTRA",

@@ -75,6 +75,7 @@ void RunningShell::take_signals() {
   for (std::size_t drained = 0, got = 1; got > 0 && drained < ChannelFrame::max_body; drained += got)
     got = read_output();
   pass_on({}, true);
+  if (parts_.leftovers != nullptr) losses_ = parts_.leftovers->warnings();
   parts_.process.hang_up();
   stream_.finish();
   if (parts_.service != nullptr) limit_reason_ = parts_.service->limit_reason();
@@ -84,6 +85,7 @@ void RunningShell::take_signals() {
 void RunningShell::report_status() {
   if (!client_ || !status_) return;
   if (!limit_reason_.empty()) client_->queue(Value{{"warning", "the shell " + limit_reason_}});
+  for (const std::string& loss : losses_) client_->queue(Value{{"warning", loss}});
   client_->queue(Value{{"status", *status_}});
 }
 

@@ -9,6 +9,7 @@
 #include "base/secrets/secret_mask.hpp"
 #include "channel/blocked_signals.hpp"
 #include "channel/channel.hpp"
+#include "channel/leftovers.hpp"
 #include "channel/service_environment.hpp"
 #include "shell/shell_process.hpp"
 #include "shell/shell_stream.hpp"
@@ -28,6 +29,7 @@ class RunningShell {
     const BlockedSignals& signals;  ///< SIGCHLD, and those that end the task
     const Clock& clock;
     const ServiceEnvironment* service = nullptr;  ///< if it runs in one; its secrets are masked
+    const Leftovers* leftovers = nullptr;         ///< likewise
   };
   explicit RunningShell(Parts parts);
 
@@ -63,8 +65,9 @@ class RunningShell {
   std::uint64_t attachment_ = 1;   // counts the clients, not their connections
   Instant heard_at_;
   std::optional<int> status_;
-  std::string limit_reason_;  // why the service's limits have killed the shell
-  std::string told_problem_;  // of the recorder, on this connection
+  std::string limit_reason_;         // why the service's limits have killed the shell
+  std::vector<std::string> losses_;  // warnings about what ends with the shell
+  std::string told_problem_;         // of the recorder, on this connection
   End end_ = End::none;
   std::string buffer_ = std::string(std::size_t{64} << 10, '\0');
 };

@@ -52,6 +52,8 @@ int serve_shell(TaskContext& task) {
   if (task.descriptors.size() != 2) return 1;
   const BlockedSignals signals({SIGCHLD, SIGTERM, SIGHUP, SIGINT});
   Recorder recorder(std::move(task.descriptors[1]), task.clock);
+  std::optional<Leftovers> leftovers;
+  if (task.service) leftovers.emplace(*task.service);
   Result<ShellProcess> process = start_shell(task, recorder);
   if (!process) {
     (void)task.channel.send_error(process.error());
@@ -63,7 +65,8 @@ int serve_shell(TaskContext& task) {
                       .listener = std::move(task.descriptors[0]),
                       .signals = signals,
                       .clock = task.clock,
-                      .service = task.service ? &*task.service : nullptr});
+                      .service = task.service ? &*task.service : nullptr,
+                      .leftovers = leftovers ? &*leftovers : nullptr});
   shell.run(std::move(task.channel), warning_of_service(task));
   return 0;
 }

@@ -37,6 +37,8 @@ Result<ServiceEnvironment> enter_service(LoginUser& user) try {
   service.document_size = text->size();
   service.name = (*document)["service"].as_string();
   for (const Value& secret : (*document)["secrets"].as_array()) service.secrets.push_back(secret.as_string());
+  if (const Value& folders = (*document)["temporary_folders"]; folders.is_array())
+    for (const Value& folder : folders.as_array()) service.temporary_folders.push_back(folder.as_string());
   user.environment.clear();
   for (const auto& [name, value] : (*document)["variables"].as_object()) {
     user.environment.push_back(std::string(name) + '=' + value.as_string());

@@ -17,6 +17,8 @@ inline constexpr std::string_view in_service_flag = "--in-service";
 struct ServiceEnvironment {
   std::string name{};
   std::vector<std::string> secrets{};  ///< the values of its secret variables, for masking
+  /// Those that are deleted when the task ends, beginning with the copy of the service's folder.
+  std::vector<std::string> temporary_folders{};
   UniqueFd document{};
   std::size_t document_size = 0;
 

@@ -53,9 +53,17 @@ Result<void> TaskHost::start(RunnerMessage& order) {
   // Not as the task's own environment, where a variable such as LD_LIBRARY_PATH would affect it.
   Value table = Value::object();
   for (const auto& [name, value] : *variables) table.set(name, value);
+  Value temporary = Value::array();
+  if (!order.all("archive").empty()) {
+    temporary.push_back(place_.directory);
+    // Only a runner without a unit has a lock. A unit has these two folders to itself.
+    if (!lock_)
+      for (const char* const folder : {"/tmp", "/var/tmp"}) temporary.push_back(folder);
+  }
   const Value document{{"service", order.text("service")},
                        {"variables", std::move(table)},
                        {"secrets", (*given)["secrets"]},
+                       {"temporary_folders", std::move(temporary)},
                        {"open_files", order.number("open_files")}};
   document_.reset(::memfd_create("environment", MFD_CLOEXEC));
   if (!document_) return system_failure("environment", "memfd_create");

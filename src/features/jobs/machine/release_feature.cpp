@@ -19,6 +19,10 @@ ReleaseTasks::Output release_output_in(const Value& item, std::uint64_t after) {
   output.follows_gap = output.next > after + output.text.size();
   if (const Value& ended = item["ended"]; ended.is_object())
     output.ended = ended["status"] == Value("done") ? "" : failure_of_step(ended);
+  if (const Value& warnings = item["ended"]["warnings"]; warnings.is_array()) {
+    if (!output.text.empty() && !output.text.ends_with('\n')) output.text += '\n';
+    for (const Value& warning : warnings.as_array()) output.text += "warning: " + text_in(warning) + '\n';
+  }
   return output;
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
+#include "channel/leftovers.hpp"
 #include "jobs/planning/job_request.hpp"
 
 namespace p2p {
@@ -77,6 +78,17 @@ void report_oom_kill(const OomKills& before, Value& ended) {
   ended.set(member, earlier.empty() ? text : earlier + "; " + text);
 }
 
+/// The usual note about background jobs would recommend nohup, which does not help here.
+Value end_in_service(system_service::CommandOutcome outcome, bool is_cancelled, const Leftovers& leftovers) {
+  std::vector<std::string> killed;
+  for (system_service::EndedJob& job : std::exchange(outcome.ended_jobs, {}))
+    killed.push_back(std::move(job.name));
+  Value ended = system_service::end_item(outcome, is_cancelled);
+  if (const std::vector<std::string> warnings = leftovers.warnings(std::move(killed)); !warnings.empty())
+    ended.set("warnings", Value(Array(warnings.begin(), warnings.end())));
+  return ended;
+}
+
 }  // namespace
 
 TaskCommand::TaskCommand(const TaskContext& task, const std::string& script)
@@ -138,8 +150,11 @@ Value TaskCommand::run_to_end() {
   if (const Result<void> ready = input_ ? input_->await_client() : Result<void>(); !ready)
     return unstarted_end(ready.error().message(), is_cancelled_);
   const OomKills before = OomKills::now();
+  std::optional<Leftovers> leftovers;
+  if (service_) leftovers.emplace(*service_);
   command_->run();
-  Value ended = system_service::end_item(command_->outcome(), is_cancelled_);
+  Value ended = leftovers ? end_in_service(command_->outcome(), is_cancelled_, *leftovers)
+                          : system_service::end_item(command_->outcome(), is_cancelled_);
   report_oom_kill(before, ended);
   if (const std::string why = service_ ? service_->limit_reason() : ""; !why.empty())
     ended.set("status", "failed").set("error", "the command " + why);
