@@ -54,14 +54,20 @@ class MaskedSink {
   /// No bytes: the stream has ended.
   void write(bool is_stderr, std::string_view bytes) {
     std::string shown;
+    if (!is_stderr) out_read_ += bytes.size();
     if (!mask_.empty()) bytes = shown = mask_.apply(bytes, is_stderr ? err_ : out_, bytes.empty());
+    if (!is_stderr) out_shown_ += bytes.size();
     if (!bytes.empty()) sink_->write(is_stderr, bytes);
   }
+
+  /// After the end of stdout. A mark is shorter than any secret that it replaces.
+  [[nodiscard]] bool has_masked_out() const { return out_shown_ != out_read_; }
 
  private:
   CommandSink* sink_;
   p2p::SecretMask mask_;
   p2p::SecretMask::Stream out_, err_;
+  std::uint64_t out_read_ = 0, out_shown_ = 0;  // bytes
 };
 
 Command::Command(CommandRequest request, const std::vector<std::string>& environment, CommandGuard& guard,
@@ -99,6 +105,7 @@ void Command::run() {
     end_group();
   }
   for (const bool is_stderr : {false, true}) sink.write(is_stderr, {});
+  outcome_.is_out_masked = sink.has_masked_out();
   sink_ = nullptr;
   report(started);
 }

@@ -87,6 +87,7 @@ struct CommandOutcome {
   std::int64_t out_bytes = 0, err_bytes = 0;
   bool out_truncated = false, err_truncated = false;
   bool is_filter_cut = false;  ///< a filter that still had input, and the output open, was killed
+  bool is_out_masked = false;  ///< the sink got stdout with a secret replaced
   std::int64_t duration_ms = 0;
   std::vector<EndedJob> ended_jobs;  ///< background jobs that were killed after the program's end
   std::string failure;               ///< why it could not be started

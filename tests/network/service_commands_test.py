@@ -66,6 +66,16 @@ class ServiceCommands(ApplyCase):
         self.assertIn("PASSWORD=***", stored.stdout + stored.stderr)
         self.assertNotIn(SECRET, stored.stdout + stored.stderr + self.hub.run("jobs", "show", job, "-o", "json"))
 
+    def test_raw_output_fails_if_a_secret_was_masked_in_it(self):
+        ran = self.hub.ran("run", "--in", "shop", "--raw", "--", "echo insert $PASSWORD")
+        self.assertEqual((ran.returncode, ran.stdout), (7, "insert ***\n"))
+        self.assertIn("the output is altered", ran.stderr)
+        job = self.hub.json("jobs")["jobs"][0]["job_id"]
+        for verb in "log", "attach":
+            self.assertIn("the output is altered", self.hub.run("jobs", verb, job, "--raw", code=7))
+        ran = self.hub.ran("run", "--in", "shop", "--raw", "--", f"echo $PASSWORD >&2; printf '*** {SECRET[:9]}'")
+        self.assertEqual((ran.returncode, ran.stdout), (0, f"*** {SECRET[:9]}"), ran.stderr)
+
     def test_files_beside_the_code_are_named_when_they_are_discarded(self):
         ran = self.hub.ran("run", "--in", "shop", "--", 'echo rows >dump.sql; echo ale >motto; touch "$PASSWORD"')
         self.assertEqual(ran.returncode, 0, ran)

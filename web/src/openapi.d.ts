@@ -650,6 +650,7 @@ export interface components {
                 text?: string;
                 continues?: boolean;
                 notice?: boolean;
+                masked?: boolean;
                 dropped?: number;
                 data?: string;
                 offset?: number;

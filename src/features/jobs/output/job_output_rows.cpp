@@ -74,6 +74,13 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
                     "output may be missing here: a background process that read the command's output, such "
                     "as tee, was silent for too long after the command ended, and was terminated",
                     rows);
+  if (item["ended"]["output_masked"] == Value(true))
+    write_row(Value{{"node_id", node.id},
+                    {"stream", "stderr"},
+                    {"text", "a secret of the service was replaced by *** in the standard output"},
+                    {"notice", true},
+                    {"masked", true}},
+              rows);
 }
 
 /// Lines of one stream that follow each other become one chunk.

@@ -252,6 +252,11 @@ void JobOutput::end_lines(const std::string& node, NodeOutput& output) {
 
 /// A notice, or a line from a node of an earlier release.
 void JobOutput::show_text(const Value& row) {
+  // A person who reads lines sees the marks.
+  if (row["masked"] == Value(true) && !is_machine_readable(cli_.output)) {
+    is_altered_ = view_ == JobView::raw;
+    return;
+  }
   const bool is_old = job_["protocol_level"].is_null();
   const bool is_gap = row.find("dropped") != nullptr || (is_old && row["text"].as_string() == old_gap_text);
   has_gap_ = has_gap_ || is_gap || (is_old && furthest_position_ == 0 && position_ > old_piece_bytes);
@@ -321,7 +326,12 @@ bool JobOutput::finish(Value job) {
         "hint:  the command ran under the node's account and inside its sandbox; to run it outside, add --as "
         "root or --as USER\n");
   if (!is_complete) cli_.terminal.err("error: the output is incomplete\n" + missing);
-  return is_complete;
+  if (is_altered_)
+    cli_.terminal.err(
+        "error: the output is altered, because a secret of the service was replaced by ***; do not use it as "
+        "a dump\nhint:  let the command write a file in $DATA_DIR, and fetch that with p2p_admin service "
+        "backup --live\n");
+  return is_complete && !is_altered_;
 }
 
 int JobOutput::abort(const Error& error) {

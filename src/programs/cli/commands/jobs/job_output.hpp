@@ -93,7 +93,7 @@ class JobOutput {
   /// The rows will be lines although the job has chunks, so bytes cannot be counted. Gaps still have their rows.
   void expect_lines() noexcept { expects_lines_ = true; }
   /// After the last row; prints the summary. `job`: the document at its end, or as it is now. Returns whether all of the
-  /// output was printed.
+  /// output was printed, and in the raw view also whether it is unaltered.
   bool finish(Value job);
   /// The rest of the output cannot be read. Prints what has come and the error, and returns the exit status.
   [[nodiscard]] int abort(const Error& error);
@@ -124,6 +124,7 @@ class JobOutput {
   std::map<std::string, NodeOutput> outputs_;
   std::int64_t position_ = 0, furthest_position_ = 0;
   bool has_chunks_ = false, has_gap_ = false, expects_lines_ = false;
+  bool is_altered_ = false;  // raw output in which a secret was masked
 };
 
 }  // namespace p2p
