@@ -3,6 +3,7 @@
 import io
 import os
 import re
+import shutil
 import signal
 import unittest
 import warnings
@@ -32,6 +33,21 @@ class BackupMistakes(BackupCase):
         self.assertEqual(self.set_aside(), ["former", "replaced-1", "replaced-2"])
         self.assertNotIn("earlier restore", self.restore(archive(("rows", b"new\n"))))
         self.assertEqual(self.set_aside(), ["former"])
+
+    def test_a_restore_that_would_set_aside_too_much_is_refused_and_deletes_nothing(self):
+        wrapped = archive(("wrap/rows", b"new\n"))
+        for _ in range(6):
+            self.restore(wrapped)
+        full, log = ["former", *(f"replaced-{number}" for number in range(1, 6))], self.log()
+        self.assertEqual(self.set_aside(), full)
+        said = self.restore(archive(("rows", b"new\n")), code=1)
+        self.assertIn("nothing was replaced", said)
+        self.assertEqual((self.set_aside(), self.log()), (full, log))
+        self.ctl.run("run", "--in", "db", "--node", "db1", "--", re.search("'(rm -r .*)'`", said)[1])
+        self.restore(archive(("rows", b"new\n")))
+        self.assertEqual(self.log()[-1], "start new")
+        self.assertEqual((self.data / ".p2p-restore/former/rows").read_text(), "old\n")
+        shutil.rmtree(self.data / ".p2p-restore")
 
     def test_an_archive_with_a_wrapping_folder_is_named_and_deletes_nothing(self):
         for _ in range(3):

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,6 +19,8 @@ namespace {
 
 constexpr int own_folder_flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 constexpr std::string_view replaced_prefix = "replaced-";
+/// Each may be as large as the service's data.
+constexpr int max_replaced_folders = 5;
 
 /// Moving a folder rewrites its entry "..", which needs the permission to write to it.
 int rename_read_only_folder(int from, const char* name, int to, const char* new_name) {
@@ -113,7 +116,23 @@ bool RestoreFolder::is_interrupted() const {
   return !outgoing || static_cast<bool>(*outgoing);
 }
 
+Result<void> RestoreFolder::check_room_for_replaced() const {
+  if (!has_part("former") || launcher::has_files(data_path_) == false) return {};
+  for (int number = 1; number <= max_replaced_folders; ++number)
+    if (!has_part(std::string(replaced_prefix) + std::to_string(number))) return {};
+  return fail(
+      Errc::conflict,
+      fmt::format("{} already has the data that {} earlier restores have replaced, which is the limit; "
+                  "delete one that you do not need, for example with `p2p_admin run --in SERVICE "
+                  "--node NODE -- 'rm -r \"$DATA_DIR/{}/{}1\"'`, and keep `former`, which has the "
+                  "original data",
+                  path_of(""), max_replaced_folders, launcher::restore_folder_name, replaced_prefix));
+}
+
 Result<UniqueFd> RestoreFolder::begin() {
+  // This saves the upload. With `proven`, only `exchange` knows whether the folders may be deleted.
+  if (!has_part("proven"))
+    if (auto room = check_room_for_replaced(); !room) return fail(room.error());
   if (auto discarded = discard("incoming"); !discarded) return fail(discarded.error());
   if (::mkdirat(work_.get(), "incoming", S_IRWXU) != 0) return system_failure(path_of("incoming"), "create");
   return open_part("incoming");
@@ -133,6 +152,8 @@ Result<void> RestoreFolder::exchange(bool was_running) {
   if (!names) return fail(names.error());
   archive_names_ = *names;
   may_delete_former_ = was_running && has_part("proven");
+  if (!may_delete_former_)
+    if (auto room = check_room_for_replaced(); !room) return room;
   if (auto discarded = discard("proven"); !discarded) return discarded;
   if (::mkdirat(work_.get(), "outgoing", S_IRWXU) != 0) return system_failure(path_of("outgoing"), "create");
   const Result<UniqueFd> outgoing = open_part("outgoing");

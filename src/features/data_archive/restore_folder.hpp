@@ -15,6 +15,8 @@
 //  2. The user tries again. `former` stays, and the wrong data becomes `replaced-1`.
 //  3. The copy runs with that archive, and `proven` is written. The next restore may delete both folders.
 //
+// A restore that would need a sixth `replaced-N` is refused, so that repeated attempts cannot fill the disk.
+//
 // Threads:  any. The calls block.
 // Lifetime: it holds a lock, so a second one waits.
 #pragma once
@@ -71,6 +73,7 @@ class RestoreFolder {
   [[nodiscard]] Result<void> move_entries(int from, int to) const;
   [[nodiscard]] Result<Settled> keep_former(int outgoing) const;
 
+  [[nodiscard]] Result<void> check_room_for_replaced() const;
   [[nodiscard]] bool has_part(const std::string& name) const;
 
   std::string data_path_;
