@@ -3,6 +3,7 @@
 import io
 import json
 import os
+import re
 import shutil
 import signal
 import tarfile
@@ -35,6 +36,18 @@ class ServiceBackup(BackupCase):
         self.assertRegex(said, "keys: it is a link to .* outside")
         for verb in ("backup", "restore"):
             self.assertRegex(self.ctl.run("audit", "--node", "db1", "--action", f"service.{verb}"), rf"ok +service.{verb} db")
+
+    def test_a_backup_that_the_client_could_not_store_is_not_recorded_as_ok(self):
+        def outcomes():
+            return re.findall(r"(\w+) +service.backup db", self.ctl.run("audit", "--node", "db1", "--action", "service.backup"))
+
+        before = outcomes()
+        with self.piped("backup", "db", "-") as client:
+            client.stdout.close()  # the archive is so small that the node sends all of it nevertheless
+            self.assertNotEqual(client.wait(60), 0)
+        until(lambda: len(outcomes()) > len(before), self.db1.text, 60)
+        self.assertEqual(outcomes().count("ok"), before.count("ok"))
+        self.await_log("stop", "start old")
 
     def test_nothing_starts_the_copy_during_a_backup_and_it_returns_without_the_client(self):
         with self.stalled_backup() as client:

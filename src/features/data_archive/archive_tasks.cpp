@@ -183,6 +183,17 @@ Result<TarTotals> send_data_folder(ArchiveSession& session, const std::string& p
   return totals;
 }
 
+/// The client sends `end` when it has stored the whole archive. The copy is no longer stopped meanwhile.
+Result<void> await_archive_receipt(Channel& client) {
+  client.set_timeout(longest_stall);
+  const Result<void> flushed = client.flush();
+  const Result<ChannelFrame> frame = flushed ? client.receive() : fail(flushed.error());
+  if (frame && frame->type == Channel::Type::end) return {};
+  return fail(frame ? Errc::invalid_request : frame.error().code(),
+              "the client has not confirmed that it has the whole archive: " +
+                  (frame ? std::string("expected `end`") : frame.error().message()));
+}
+
 Result<TarTotals> receive_data_folder(ArchiveSession& session, RestoreFolder& folder) {
   if (auto noted = session.ask_node(Value{{"op", "receive"}}); !noted) return fail(noted.error());
   const Result<UniqueFd> incoming = folder.begin();
@@ -228,9 +239,19 @@ bool review_restore(ArchiveSession& session, const RestoreFolder& folder,
 
 int serve_backup(TaskContext& task) {
   ArchiveSession session(task);
-  const Result<TarTotals> totals =
+  Result<TarTotals> totals =
       send_data_folder(session, data_path_of(task), task.params["live"] == Value(true));
-  return session.report(totals, session.finish(totals), "the archive is complete", "the backup has failed");
+  const Result<Value> copy = session.finish(totals);
+  if (totals) {
+    Value receipt{{"op", "receipt"}};
+    if (auto received = await_archive_receipt(session.client); !received) {
+      receipt.set("error", received.error().message());
+      totals = fail(received.error());
+    }
+    // If the node has stopped meanwhile, it has recorded that.
+    if (copy) (void)session.ask_node(receipt);
+  }
+  return session.report(totals, copy, "the archive is complete", "the backup has failed");
 }
 
 int serve_restore(TaskContext& task) {

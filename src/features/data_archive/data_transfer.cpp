@@ -76,6 +76,8 @@ bool DataTransfer::take(const Value& request) {
     enter(Phase::awaiting_rollout);
   } else if (op == Value("finish") && (phase_ == Phase::open || phase_ == Phase::stopped)) {
     finish(request);
+  } else if (op == Value("receipt") && phase_ == Phase::awaiting_receipt) {
+    take_receipt(request);
   } else {
     return false;
   }
@@ -178,12 +180,27 @@ void DataTransfer::check_start() {
 }
 
 void DataTransfer::conclude(const Result<Value>& state) {
-  phase_ = Phase::ended;
   if (!state && !has_failed_)
     event_.params.set("error",
                       cut_text("the copy is not running: " + state.error().message(), max_recorded_error));
-  record(state && !has_failed_ ? "ok" : "failed");
-  respond(state ? Result<Value>(Value{{"state", *state}}) : state);
+  const Result<Value> response = state ? Result<Value>(Value{{"state", *state}}) : state;
+  if (!state || has_failed_) return end("failed", response);
+  if (is_restore()) return end("ok", response);
+  // The end of the archive may still be in a buffer on the way, and the client's disk may be full.
+  phase_ = Phase::awaiting_receipt;
+  respond(response);
+}
+
+void DataTransfer::take_receipt(const Value& receipt) {
+  const Value& error = receipt["error"];
+  if (error.is_string()) event_.params.set("error", cut_text(error.as_string(), max_recorded_error));
+  end(error.is_string() ? "failed" : "ok", Value::object());
+}
+
+void DataTransfer::end(const std::string& outcome, const Result<Value>& response) {
+  phase_ = Phase::ended;
+  record(outcome);
+  respond(response);
   // The client may begin its next transfer before the task has exited.
   node_.loop.post([this, alive = std::weak_ptr(alive_)] {
     if (!alive.expired()) std::exchange(on_end_, {})();

@@ -4,6 +4,7 @@
 //   {"op": "receive"}                               a restore is about to write; it is recorded as unfinished
 //   {"op": "stop"}                                  the response comes when the copy has stopped, with `was_running` and perhaps a `warning`
 //   {"op": "finish", "entries", "bytes", "error"}   the data folder is consistent; the response has the copy's `state`
+//   {"op": "receipt", "error"}                      after a successful `finish` of a backup: whether the client has the archive
 //
 // However the task ends, the copy is started again. A hold is only in memory, so it also ends with the node.
 //
@@ -39,7 +40,7 @@ class DataTransfer {
   void abandon(const Error& why);
 
  private:
-  enum class Phase { open, awaiting_rollout, stopping, stopped, starting, ended };
+  enum class Phase { open, awaiting_rollout, stopping, stopped, starting, awaiting_receipt, ended };
 
   [[nodiscard]] bool is_restore() const { return order_.operation == DataOperation::restore; }
   void read_task();
@@ -53,6 +54,8 @@ class DataTransfer {
   void finish(const Value& report);
   void check_start();
   void conclude(const Result<Value>& state);
+  void take_receipt(const Value& receipt);
+  void end(const std::string& outcome, const Result<Value>& response);
   void record(const std::string& outcome);
 
   DataArchiveContext& node_;

@@ -143,6 +143,9 @@ async def backup_service(session: Session, /, service: str, file: File, *, node:
             elif _take(frame, transfer):
                 raise malformed("a success before the end of the archive")
         await blocking(complete)
+        channel.queue_end()  # the node records the backup as a success only after this
+        with contextlib.suppress(Unreachable):  # receiving gives the reason
+            channel.flush_nowait()
         return await _result(channel, transfer)
 
 

@@ -107,6 +107,7 @@ Result<Value> ArchiveStream::download(ArchiveTarget& target) {
     } else if (frame->type == Channel::Type::end && !is_complete_) {
       taken = target.complete();
       is_complete_ = taken.has_value();
+      if (is_complete_) (void)channel_.send(Channel::Type::end);  // receiving gives the reason for a failure
     } else {
       taken = take(*frame);
     }
