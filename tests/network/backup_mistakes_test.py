@@ -49,6 +49,15 @@ class BackupMistakes(BackupCase):
         self.assertEqual((self.data / ".p2p-restore/former/rows").read_text(), "old\n")
         shutil.rmtree(self.data / ".p2p-restore")
 
+    def test_a_restore_replaces_data_whose_folder_has_lost_its_permissions(self):
+        self.restore(archive(("rows", b"new\n"), ("base/table", b"damaged\n")))
+        (self.data / "base").chmod(0)
+        self.restore(archive(("rows", b"new\n"), ("base/table", b"good\n")))
+        self.assertEqual((self.data / "base/table").read_text(), "good\n")
+        self.assertEqual((self.data / ".p2p-restore/former/base").stat().st_mode & 0o777, 0)
+        self.restore(archive(("rows", b"new\n")))
+        self.assertEqual((self.data / ".p2p-restore/former/base/table").read_text(), "good\n")
+
     def test_an_archive_with_a_wrapping_folder_is_named_and_deletes_nothing(self):
         for _ in range(3):
             said = self.restore(archive(("wrap/rows", b"new\n")))

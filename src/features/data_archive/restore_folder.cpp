@@ -24,12 +24,14 @@ constexpr int max_replaced_folders = 5;
 
 /// Moving a folder rewrites its entry "..", which needs the permission to write to it.
 int rename_read_only_folder(int from, const char* name, int to, const char* new_name) {
-  const UniqueFd folder(::openat(from, name, own_folder_flags));
+  // O_PATH also opens a folder that cannot be read, but fchmod refuses such a descriptor.
+  const UniqueFd folder(::openat(from, name, own_folder_flags | O_PATH));
+  const std::string path = "/proc/self/fd/" + std::to_string(folder.get());
   struct stat facts{};
-  if (!folder || ::fstat(folder.get(), &facts) != 0 || ::fchmod(folder.get(), facts.st_mode | S_IWUSR) != 0)
+  if (!folder || ::fstat(folder.get(), &facts) != 0 || ::chmod(path.c_str(), facts.st_mode | S_IWUSR) != 0)
     return EACCES;
   const int error = ::renameat(from, name, to, new_name) == 0 ? 0 : errno;
-  return ::fchmod(folder.get(), facts.st_mode) == 0 ? error : errno;
+  return ::chmod(path.c_str(), facts.st_mode) == 0 ? error : errno;
 }
 
 }  // namespace
