@@ -4,6 +4,7 @@ import json
 import re
 import subprocess
 import unittest
+import uuid
 
 from testbed.local.program_wheel import files_with_wheel
 from testbed.systemd.machines import MachinesTest, wait_for
@@ -24,7 +25,7 @@ class Terminal:
     """A client on a terminal of `ctl`, which `script` provides."""
 
     def __init__(self, case, service):
-        self.machine, self.screen, self.questions = case.ctl, f"/tmp/screen-{id(self)}", 0
+        self.machine, self.screen, self.questions = case.ctl, f"/tmp/screen-{uuid.uuid4().hex}", 0
         self.process = case.ctl.start(f"TERM=xterm exec script -qefc 'p2p_admin shell --in {service}' {self.screen}",
                                       stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
         case.addCleanup(self.process.stdin.close)
