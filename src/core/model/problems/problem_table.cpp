@@ -43,7 +43,8 @@ constexpr ProblemType all[]{
     {.code = no_coordinator, .name = "no_coordinator", .kind = "contact", .is_of_cluster = true,
      .caused_by = missing_machines,
      .meaning = "The node reaches no coordinator.",
-     .remedy = "Start a coordinator, or check the network with `p2p_admin doctor`."},
+     .remedy = "Start a coordinator, or check the network with `p2p_admin doctor`. If all coordinators are lost for "
+               "good, restore a backup with `p2p_admin restore`."},
     {.code = contact_lost, .name = "contact_lost", .kind = "contact", .is_of_cluster = true,
      .caused_by = missing_machines,
      .meaning = "The node has lost contact with many nodes.",

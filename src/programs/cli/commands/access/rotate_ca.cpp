@@ -144,6 +144,10 @@ Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSess
   cli.terminal.note(
       "unused join and claim tokens, and access tokens and backups from before the rotation, no longer work; "
       "make a new backup: p2p_admin backup\n");
+  if (!rows.empty())
+    cli.terminal.note(
+        "everything in the list above is now cut off; a user needs a new invitation (p2p_admin user add "
+        "NAME), and a machine a new token (p2p_admin token join --replace NAME)\n");
   return exit_status;
 }
 
