@@ -13,6 +13,7 @@ OLD_VERSION, OLD_COMMIT = "1.3.0", "51357e35"
 OLD_TREE = images.ROOT / "build/releases" / OLD_COMMIT
 CHAT_PORT = 8080
 BRIEFLY = "--healthy-for 3s --yes"
+APPLY = "p2p_admin apply cluster.toml --yes"
 
 
 def old_package():
@@ -41,7 +42,7 @@ def install(company, package):
     log_in(company, "alice", "admin")
     company.add_coordinators()
     join = "p2p_admin setup worker --allow-root --join-token-file -"
-    for name in ("web-1", "web-2", "db-1"):
+    for name in ("web-1", "web-2", "db-1", "db-2"):
         company.nodes[name].run(f"{join} --coord {company.address}", first.run("p2p_admin token join -q").out)
     company.enter(f"p2p_admin hub add {first.name} --address {first.address}:8443")
     company.nodes["edge"].run(f"{join} --hub {first.address}:8443", first.run("p2p_admin token join --dial-out -q").out)
@@ -95,22 +96,31 @@ def finish_the_upgrade(company, _):
     company.start_stream("signatures")
 
 
+def with_brief_rollouts(text):
+    return re.sub(r"(?m)^folder = .*", r"\g<0>\nhealthy_for_ms = 3000", text)
+
+
+def apply_with_secrets(company, **sources):
+    """Sets the missing secrets with the commands that `apply` prints. `sources` has a command that prints each value."""
+    for command in re.findall(r"p2p_admin var set [^;\n]+", company.enter(APPLY, code=2)):
+        company.enter(f"{sources[command.split()[3]]} | {command}")
+    company.enter(APPLY)
+
+
 def apply_the_file(company, _):
     copy_examples(company, EXAMPLES, "notary", "work_queue", "nginx_healer", *PROGRAMS)
     text = (EXAMPLES / "cluster.toml").read_text().replace("10.0.0.5", "coordinators")
     text += (HERE / "additions.toml").read_text()
-    company.laptop.put("/root/cluster.toml", re.sub(r"(?m)^folder = .*", r"\g<0>\nhealthy_for_ms = 3000", text))
+    company.laptop.put("/root/cluster.toml", with_brief_rollouts(text))
     for machine in company.coordinators:
         # Debian runs `nginx -t` before each start, which listens for a moment and resets whoever connects then.
         machine.put("/etc/systemd/system/nginx.service.d/no-test.conf", "[Service]\nExecStartPre=\n")
         machine.run("systemctl daemon-reload && systemctl enable --now nginx")
         for name in "web-1", "web-2":
             company.nodes[name].run(f"echo {machine.address} coordinators >>/etc/hosts")
-    sources = {"REDIS_PASSWORD": "openssl rand -hex 24 | tee redis.password",
-               "SHOP_API_KEY": "p2p_admin user add shop --api-key -q"}
-    for command in re.findall(r"p2p_admin var set [^;\n]+", company.enter("p2p_admin apply cluster.toml --yes", code=2)):
-        company.enter(f"{sources[command.split()[3]]} | {command}")
-    company.enter("p2p_admin apply cluster.toml --yes && p2p_admin deploy rm counter --yes")
+    apply_with_secrets(company, REDIS_PASSWORD="openssl rand -hex 24 | tee redis.password",
+                       SHOP_API_KEY="p2p_admin user add shop --api-key -q")
+    company.enter("p2p_admin deploy rm counter --yes")
 
     [site] = [each for each in blocks("text", PAGE) if each.startswith("server ")]
     for machine in company.coordinators:

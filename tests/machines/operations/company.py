@@ -11,7 +11,7 @@ from testbed.systemd.machines import NETWORK, wait_for
 
 HERE = Path(__file__).resolve().parent
 STATE = "/var/lib/p2p_admin"
-COORDINATORS, WORKERS = ("ctl-1", "ctl-2", "ctl-3"), ("web-1", "web-2", "db-1", "edge")
+COORDINATORS, WORKERS = ("ctl-1", "ctl-2", "ctl-3"), ("web-1", "web-2", "db-1", "db-2", "edge")
 CLONE_NEWNS = 0x20000
 
 
@@ -72,6 +72,7 @@ class Company:
         *nodes, self.laptop = machines.add(*COORDINATORS, *WORKERS, "laptop", install=False)
         self.nodes = {machine.name: machine for machine in nodes}
         self.coordinators = nodes[:len(COORDINATORS)]
+        self.postgres = self.nodes["db-1"]   # until its data is restored on db-2
         self.address = f"{nodes[0].address}:8001"
         self.laptop.put("/root/outside.py", (HERE / "outside.py").read_text())
         self.streams, self.chat = {}, Stream()
@@ -86,6 +87,11 @@ class Company:
 
     def ask(self, words, code=0):
         return json.loads(self.laptop.run(f"p2p_admin {words} -o json", code=code).out)
+
+    def query(self, sql):
+        """The rows of the application's database, read without the cluster's help."""
+        psql = f"PGPASSWORD=$(cat /root/db.password) psql -h {self.postgres.address} -U notes -v ON_ERROR_STOP=1 -At notes"
+        return self.laptop.run(psql, sql).out.splitlines()
 
     def status(self):
         return self.laptop.run("p2p_admin status 2>&1", code=None).out

@@ -10,7 +10,8 @@ MOST_GROWTH = {"node KiB": 1024, "services KiB": 4096, "descriptors": 8, "state 
 MOST_SIZE = {"etcd KiB": 256 * 1024, "audit copies KiB": 256 * 1024}
 PROBE = f"""
 node=$(systemctl show --value -p MainPID p2p-admin@worker p2p-admin@coordinator | sort -n | tail -n 1)
-services=$(ps -eo pid=,unit:99=,comm= | awk -v node=$node '$2 ~ /^p2p-admin/ && $1 != node && $3 !~ /etcd|redis/ {{ print $1 }}')
+services=$(ps -eo pid=,unit:99=,comm= |
+           awk -v node=$node '$2 ~ /^p2p-admin/ && $1 != node && $3 !~ /etcd|redis|postgres/ {{ print $1 }}')
 memory() {{ for pid; do cat /proc/$pid/status; done | awk '/^RssAnon/ {{ sum += $2 }} END {{ print sum + 0 }}'; }}
 size() {{ find {STATE} "$@" -printf '%k\\n' | awk '{{ sum += $1 }} END {{ print sum + 0 }}'; }}
 echo $node

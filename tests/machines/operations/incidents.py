@@ -5,11 +5,11 @@ import re
 import secrets
 import time
 
-from beginning import BRIEFLY
+import application
+from beginning import APPLY, BRIEFLY
 from company import STATE, cut_power, eventually, restore_power, say
 from testbed.systemd.repositories import Package, publish_debs
 
-APPLY = "p2p_admin apply cluster.toml --yes"
 AS_EVE = "HOME=/home/eve p2p_admin"
 
 
@@ -70,16 +70,25 @@ def patch(company, names, options=""):
 
 
 def patch_the_redundant_machines(company, _):
-    printed = patch(company, [name for name in company.nodes if name != "db-1"], "--batch 50% --keep-available")
+    printed = patch(company, [name for name in company.nodes if not name.startswith("db-")], "--batch 50% --keep-available")
     for service in "nginx_healer", "shop_worker":   # no request would notice that their only copy was down
         assert f"moved the copy of {service}" in printed and f"{service} cannot move" not in printed, service
 
 
+def patch_with_an_outage(company, ledger, name, services, streams):
+    plan = company.enter(f"p2p_admin reboot --node {name} --dry-run")
+    with ledger.outage_of(*streams):
+        result = patch(company, [name])
+    for service in services:
+        assert all(f"{service}: no ready copy" in printed for printed in (plan, result)), service
+
+
 def patch_the_only_database(company, ledger):
-    warning = "shop_redis: no ready copy"
-    assert warning in company.enter("p2p_admin reboot --node db-1 --dry-run")
-    with ledger.outage_of("orders"):
-        assert warning in patch(company, ["db-1"])
+    patch_with_an_outage(company, ledger, "db-1", services=("shop_redis", "notes_db"), streams=("orders", "notes"))
+
+
+def patch_the_only_https_proxy(company, ledger):
+    patch_with_an_outage(company, ledger, "db-2", services=("notes_proxy", "notes_worker"), streams=("notes",))
 
 
 def cut_the_power_of_two(company, ledger):
@@ -95,6 +104,7 @@ def cut_the_power_of_two(company, ledger):
     eventually(company.status, lambda: has_healer(spare))
     ledger.check_items()
     ledger.check_orders()
+    ledger.check_notes()
     for machine in victims:
         restore_power(machine)
 
@@ -120,7 +130,7 @@ def remove_a_person(company):
 
 
 def remove_a_person_and_restore_an_earlier_backup(company, ledger):
-    """All coordinators lose their state. The proxy of the first keeps running, so no order may fail."""
+    """All coordinators lose their state. Their proxies keep running, so no order and no note may fail."""
     first, items = company.coordinators[0], company.streams["items"]
     backed_up = set(items.values())
     assert "writes to stores" not in company.enter("p2p_admin backup state.tar.gz", on=first)
@@ -128,23 +138,22 @@ def remove_a_person_and_restore_an_earlier_backup(company, ledger):
     with ledger.outage_of("items", "signatures"):
         for machine in company.coordinators:
             company.enter(f"systemctl stop p2p-admin@coordinator && find {STATE} -mindepth 1 -delete", on=machine)
-        for machine in company.coordinators[1:]:   # without a node, they would not learn the programs' new ports
-            company.enter("systemctl stop nginx", on=machine)
         at_risk = set(items.values()) - backed_up
         assert "Changes made after the backup are lost" in company.enter("p2p_admin restore state.tar.gz", on=first)
         company.enter("systemctl start p2p-admin@coordinator", on=first)
         company.enter("p2p_admin coordinators recover --yes || test $? = 7", on=first)   # 7: a machine has not reconnected yet
     assert re.search("may be outdated.*stores", company.enter("p2p_admin status"))
-    ledger.reported_lost = at_risk - ledger.finished_items()
-    say(f"the restore has lost {len(ledger.reported_lost)} items, all confirmed after the backup began")
+    ledger.reported_lost["items"] = at_risk - ledger.finished_items()
+    say(f"the restore has lost {len(ledger.reported_lost['items'])} items, all confirmed after the backup began")
     company.enter(f"{AS_EVE} nodes", code=4)
     company.add_coordinators()
-    for machine in company.coordinators[1:]:
-        company.enter("systemctl start p2p-admin-nginx && systemctl start nginx", on=machine)
-    company.enter(f"p2p_admin runbook resume tick && p2p_admin runbook resume heal-nginx && {APPLY}")
+    for runbook in "tick", "heal-nginx", "purge-notes", "dump-notes":
+        company.enter(f"p2p_admin runbook resume {runbook}")
+    company.enter(APPLY)
     company.enter("p2p_admin coordinators dismiss", on=first)
 
 
-STEPS = (deploy_good_versions, deploy_bad_versions, change_a_secret, stop_a_proxy, drain_each_coordinator,
-         patch_the_redundant_machines, patch_the_only_database, cut_the_power_of_two, fill_the_writers_disk,
+STEPS = (deploy_good_versions, deploy_bad_versions, application.migrate, change_a_secret, stop_a_proxy, drain_each_coordinator,
+         patch_the_redundant_machines, patch_the_only_database, patch_the_only_https_proxy, cut_the_power_of_two,
+         fill_the_writers_disk, application.lose_and_restore_the_database,
          remove_a_person_and_restore_an_earlier_backup, deploy_good_versions, stop_a_proxy)

@@ -1,6 +1,7 @@
 """The cluster's customers and its team's chat. It runs on a machine without a node, and prints one line of JSON per result.
 
     outside.py orders ADDRESS...   places orders through these proxies
+    outside.py notes DOMAIN FILE   adds notes over HTTPS, and trusts the certificate authority in FILE
     outside.py signatures          calls notary.sign, with P2P_COORD and P2P_API_TOKEN
     outside.py items               adds to the work queue in the same way
     outside.py chat PORT           receives notifications
@@ -8,10 +9,12 @@
 A request that may have arrived is never repeated, so that no failure is hidden.
 """
 
+import contextlib
 import http.client
 import http.server
 import itertools
 import json
+import ssl
 import sys
 import time
 
@@ -38,6 +41,15 @@ def place_order(number, proxies):
     if response.status != 200:
         raise OSError(f"{proxy} responded with {response.status}")
     return json.load(response)
+
+
+def add_note(number, domain, context):
+    with contextlib.closing(http.client.HTTPSConnection(domain, timeout=TIMEOUT, context=context)) as connection:
+        connection.request("POST", "/notes", f"text=note+{number:06}", {"Content-Type": "application/x-www-form-urlencoded"})
+        response = connection.getresponse()
+        if response.status != 200:
+            raise OSError(f"{domain} responded with {response.status}")
+        return json.load(response)
 
 
 def add_item(number, cluster):
@@ -69,6 +81,9 @@ def main(kind, *arguments):
         http.server.HTTPServer(("", int(arguments[0])), Chat).serve_forever()
     elif kind == "orders":
         repeat(lambda number: place_order(number, arguments))
+    elif kind == "notes":
+        context = ssl.create_default_context(cafile=arguments[1])
+        repeat(lambda number: add_note(number, arguments[0], context))
     else:
         with Cluster(timeout=TIMEOUT) as cluster:
             repeat({"items": lambda number: add_item(number, cluster),
