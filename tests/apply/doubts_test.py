@@ -65,6 +65,16 @@ class Workers(DoubtCase):
             self.assertIn("machine web", self.apply("[users]", "--prune", code=REMAINS))
         self.check("[runbooks]")
 
+    def test_a_variable_that_a_machine_cannot_save_is_not_said_to_have_reached_its_services(self):
+        self.user.run("var", "set", "UNSAVED=1", "--node", "web", "--for", "reader")
+        self.deploy("reader", 'vars = { VALUE = "UNSAVED" }\n' + PROGRAM)
+        with read_only(self.web.state, *self.web.state.glob("nodes/*")):
+            ran = self.user.ran("var", "set", "UNSAVED=2", "--node", "web", "--force")
+        self.user.run("deploy", "rm", "reader", "--yes")
+        self.user.run("var", "rm", "UNSAVED", "--node", "web", "--force", "--yes")
+        self.assertEqual(ran.returncode, 7, ran)
+        self.assertIn("may still have the old value", ran.stdout + ran.stderr)
+
     def test_users_labels_and_variables_that_a_machine_cannot_save_do_not_match(self):
         variable = 'vars.A = [{ labels = ["env=prod"], value = "a", healthy_for_ms = 0 }]'
         label, user = 'labels.web.env = "prod"', 'users.eve.role = "viewer"'

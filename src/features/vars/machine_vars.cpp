@@ -236,7 +236,10 @@ void MachineVars::judge(NodeDone done) {
   writes_.after_writes([this, reply, version = table_version_](const Result<void>& ended) {
     if (!fetch_error_.empty()) return (*reply)(report_with({Kind::busy, fetch_error_}));
     if (!ended) return (*reply)(report_with({Kind::busy, ended.error().message()}));
-    if (!save_error_.empty()) return (*reply)(report_with({Kind::failed, save_error_}));
+    if (!save_error_.empty())
+      return (*reply)(report_with(
+          {Kind::failed,
+           save_error_ + "; its services may still have the old value, which `p2p_admin status` shows"}));
     if (is_change_skipped_)
       return (*reply)(report_with({Kind::failed, "its release cannot read the new entry"}));
     if (!hidden_change_.empty()) return (*reply)(report_with({Kind::failed, hidden_change_}));
