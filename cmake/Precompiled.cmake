@@ -21,6 +21,9 @@ set(P2P_HEADERS_cli ${P2P_HEADERS_calls}
   programs/cli/connection/node_session.hpp programs/cli/output/lists.hpp programs/cli/settings/config_sources.hpp)
 
 function(p2p_precompiled target set variant)
+  if(NOT variant STREQUAL "test")   # clang refuses a precompiled header whose coverage option differs from the target's
+    p2p_fuzz_coverage(${target})
+  endif()
   target_compile_options(${target} PRIVATE ${ARGN})
   if(NOT CMAKE_UNITY_BUILD)   # a missing include must be noticed there, so only GoogleTest is precompiled
     if(NOT variant STREQUAL "test")

@@ -6,7 +6,6 @@ add_library(p2p_system OBJECT
   process_texts.cpp process_usage.cpp processes.cpp run_commands.cpp run_jobs.cpp run_processes.cpp run_records.cpp run_units.cpp sampler.cpp
   settings.cpp spawned_process.cpp systemctl.cpp unit_outcome.cpp unit_texts.cpp)
 target_compile_definitions(p2p_system PRIVATE P2P_BUILTIN=p2p_builtin_system)
-p2p_fuzz_coverage(p2p_system)
 p2p_batched(p2p_system)
 target_link_libraries(p2p_system PUBLIC p2psdk Threads::Threads PRIVATE p2p_options p2p_spawn)
 

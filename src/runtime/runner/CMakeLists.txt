@@ -1,7 +1,6 @@
 p2p_folder(runner)
 
 add_executable(p2p_runner_program main.cpp)
-p2p_fuzz_coverage(p2p_runner_program)
 p2p_batched(p2p_runner_program)
 target_link_libraries(p2p_runner_program PRIVATE p2p_runner)
 # One runs beside each service, so it loads as little as possible.
