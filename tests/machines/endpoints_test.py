@@ -6,6 +6,7 @@ import unittest
 
 from testbed.systemd import images
 from testbed.systemd.machines import MachinesTest, wait_for
+from testbed.systemd.proxied import Requests, start_nginx, write_program
 
 GUIDE = (images.ROOT / "docs/guide/endpoints.md").read_text()
 BLOCKS = dict(re.findall(r"(?s)```(\w+)\n(.*?)```", GUIDE))
@@ -115,6 +116,24 @@ class Endpoints(MachinesTest):
         ctl.run("journalctl -u p2p-admin-nginx | grep 'no new workers' && systemctl restart nginx")
         wait_for("the end of the problem", lambda: not ctl.succeeds(REPORTED))
         ctl.run("curl -f 127.0.0.1:8080/newest")
+
+
+class Rejoining(MachinesTest):
+    def test_a_proxy_keeps_serving_while_its_node_joins_again_with_an_empty_state(self):
+        ctl, _, proxy = self.cluster(workers=2)
+        write_program(ctl, "/root/shop")
+        ctl.run("p2p_admin label web-1 tier=web --yes && p2p_admin deploy /root/shop --label tier=web --healthy-for 0s")
+        start_nginx(ctl, proxy, "shop")
+        wait_for("the proxy", lambda: proxy.succeeds("curl -f 127.0.0.1/shop/"))
+        with Requests(proxy, "http://127.0.0.1/shop/") as requests:
+            proxy.run("systemctl stop p2p-admin@worker && find /var/lib/p2p_admin -mindepth 1 -delete")
+            token = ctl.run("p2p_admin token join -q --replace web-2").out
+            proxy.run(f"p2p_admin setup worker --coord {ctl.address}:8001 --join-token-file -", token)
+            wait_for("the deployment", lambda: proxy.succeeds("grep -q shop /var/lib/p2p_admin/deployments.json"))
+            requests.next(50)
+        self.assertEqual(requests.failures, [])
+        ctl.run("p2p_admin deploy rm shop --yes")
+        wait_for("the empty list", lambda: proxy.succeeds(f"grep -q down {FILES}/nginx.conf"), 30)
 
 
 if __name__ == "__main__":

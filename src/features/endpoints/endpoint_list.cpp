@@ -138,6 +138,14 @@ EndpointList list_endpoints(const EndpointList& before, const EndpointSources& s
     for (const auto& [id, report] : sources.reports)
       for (const ReportedCopy& copy : report.copies)
         add({.folder = copy.folder, .relay = copy.relay, .is_http = copy.is_http}, false);
+  // 1. A machine with a proxy loses its state directory, and joins again. Its saved list is outside that directory.
+  // 2. Its node starts, and has no table of deployments until the writer has responded.
+  // 3. Without this, the proxy would meanwhile get an empty list, although all copies still run.
+  for (const auto& [name, service] : before.services)
+    if (!service.copies.empty() && !list.services.contains(name) && sources.awaits_deployment(name)) {
+      ServiceEndpoints& kept = list.services[name] = service;
+      if (!relays.insert(kept.relay).second) kept.relay = 0;
+    }
   for (const std::string& name : sources.expected) add_name(name);
   for (const auto& [name, service] : before.services) add_name(name);
   return list;

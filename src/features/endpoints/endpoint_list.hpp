@@ -66,6 +66,8 @@ struct EndpointSources {
   bool is_local_mode = false;
   bool adds_unreported =
       false;  ///< also asks `selects` about every other member, which is slow in a large cluster
+  /// Whether the folder's deployment may exist, and only has not reached this node yet.
+  std::function<bool(std::string_view folder)> awaits_deployment = [](std::string_view) { return false; };
 };
 
 [[nodiscard]] EndpointList list_endpoints(const EndpointList& before, const EndpointSources& sources,

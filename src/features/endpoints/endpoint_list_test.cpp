@@ -41,7 +41,9 @@ class ListedEndpoints : public ::testing::Test {
     for (const auto& [id, member] : members) all.push_back(member);
     const ClusterView view(std::move(all));
     const auto selects = [this](std::string_view, std::string_view id) { return id != unselected; };
-    list = list_endpoints(list, {view, reports, deployed, selects}, now);
+    EndpointSources sources{view, reports, deployed, selects};
+    sources.awaits_deployment = [this](std::string_view) { return awaits_deployments; };
+    list = list_endpoints(list, sources, now);
     std::string ids;
     for (const auto& [id, copy] : list.services.at("shop").copies)
       if (copy.is_listed()) ids += id;
@@ -57,6 +59,7 @@ class ListedEndpoints : public ::testing::Test {
   ProgramReports reports;
   std::vector<Placements::Program> deployed{{"shop", 18080, true, true, 30s}};
   std::string unselected;
+  bool awaits_deployments = false;
   EndpointList list;
   Instant now{};
 };
@@ -98,6 +101,17 @@ TEST_F(ListedEndpoints, a_copy_whose_node_stays_stopped_is_listed_only_if_no_oth
   EXPECT_EQ(listed(), "a");
   join("a", "192.0.2.1").tags.set("inst", "2");
   EXPECT_EQ(listed(), "a");
+}
+
+TEST_F(ListedEndpoints, a_node_without_the_deployments_keeps_its_list_for_as_long_as_it_awaits_them) {
+  const std::string before = files();
+  deployed.clear();
+  awaits_deployments = true;
+  run("c", "192.0.2.3");
+  EXPECT_EQ(listed(), "ab");
+  EXPECT_EQ(files(), before);
+  awaits_deployments = false;
+  EXPECT_EQ(listed(), "");
 }
 
 TEST_F(ListedEndpoints, a_node_that_is_cut_off_keeps_its_list) {
