@@ -57,6 +57,12 @@ class Guide(MachinesTest):
             for host, command, shown in steps_of(title):
                 enter_step(self.hosts[host], re.sub(r"ACME_CA=\S+", f"ACME_CA={self.authority}", command), shown)
 
+    def try_a_wrong_authority(self):
+        """Caddy then listens without a certificate."""
+        wrong = f"p2p_admin var set ACME_CA={self.authority}/wrong --node web-1 --for notes_proxy"
+        self.ctl.run(wrong, code=7, seconds=300)
+        wait_for("the earlier certificate", lambda: self.ctl.succeeds(f"curl -fsS https://{DOMAIN}/health"))
+
     def query(self, sql):
         command = shlex.quote(f"psql -Atc {shlex.quote(sql)} notes")
         return self.ctl.run(f"p2p_admin run --in notes_worker --raw -- {command}").out.split()
@@ -107,6 +113,7 @@ class Guide(MachinesTest):
         self.assertIn((EXAMPLES / "notes_proxy/Caddyfile").read_text(), blocks("text", PAGE))
         self.assertEqual(list(SECTIONS)[-3:], ["Change the schema", "Back up the database", "Lose the database's machine"])
         self.follow(*list(SECTIONS)[:-3])
+        self.try_a_wrong_authority()
         accounts = self.hosts["web-2"].run("ps -eo user:30,args | awk '/gunicor[n]|celer[y]/ { print $1 }' | sort -u").out
         self.assertRegex(accounts, r"\Ap2ps-\w+\np2ps-\w+\n\Z")
 
