@@ -27,7 +27,7 @@ class _Output:
     stderr: bytearray = field(default_factory=bytearray)
     offset: int = 0  # of the next byte, counting both streams
     missing: int = 0
-    is_dropped: bool = False
+    is_altered: bool = False  # a part was dropped, or a secret in stdout was masked
     notices: list[str] = field(default_factory=list)
 
 
@@ -55,7 +55,7 @@ class JobOutput:
             self._add_chunk(node, member(row, "stream", str), member(row, "offset", int), data)
         elif "text" in row and position > self.position:
             self.add_notice(node, member(row, "text", str))
-            self._of(node).is_dropped |= "dropped" in row
+            self._of(node).is_altered |= "dropped" in row or "masked" in row
         self.position = max(self.position, position)
 
     def _add_chunk(self, node: str, stream: str, offset: int, data: bytes) -> None:
@@ -87,7 +87,7 @@ class JobOutput:
             notices.append(f"the last {beyond_limit} bytes of output were not kept; raise max_output")
         if output.offset and member(row, "protocol_level", int) < 2:
             notices.append("the node runs an earlier release, which sends lines of text instead of the exact bytes")
-        is_incomplete = missing or beyond_limit or output.is_dropped or row.get("output_dropped") or row.get("may_still_run")
+        is_incomplete = missing or beyond_limit or output.is_altered or row.get("output_dropped") or row.get("may_still_run")
         return RunResult(node, job_id, member(row, "outcome", str) or "unknown", member(row, "status", str),
                          optional(row, "return_code", int), bytes(output.stdout), bytes(output.stderr), not is_incomplete,
                          optional(row, "error", str), notices, number(row, "duration_ms") / 1000)
