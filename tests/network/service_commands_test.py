@@ -86,6 +86,12 @@ class ServiceCommands(ApplyCase):
         self.assertNotIn("dump.sql", ran.stdout)
         self.assertNotIn("warning", ran.stderr)
 
+    def test_too_many_files_to_check_are_reported(self):
+        ran = self.hub.ran("run", "--in", "shop", "--", "mkdir many; cd many; seq 4 | xargs touch; for n in 1 2 3 4; do "
+                           "mkdir links$n; python3 -c \"import os; [os.link('$n', f'links$n/{i}') for i in range(25000)]\"; done")
+        self.assertEqual(ran.returncode, 0, ran)
+        self.assertIn("not all of them were checked", ran.stderr)
+
     def test_background_processes_are_named_when_they_are_killed(self):
         for start in "", "nohup", "setsid":
             ran = self.hub.ran("run", "--in", "shop", "--raw", "--", f"{start} sleep 600 & echo $!; sleep 0.5")
@@ -207,7 +213,11 @@ class ServiceCommands(ApplyCase):
         environ = {"P2P_COORD": self.hub.at, "P2P_API_TOKEN": self.key_of("ci", "admin")}
         with network_of(self.hub), p2p.Cluster(environ=environ) as cluster:
             cluster.run('touch "$DATA_DIR/python"', in_service="shop")
+            with self.assertWarnsRegex(UserWarning, "is incomplete"):
+                [masked] = cluster.run("echo insert $PASSWORD", in_service="shop")
         self.assertEqual(self.marked("python"), ["web1"])
+        self.assertEqual((masked.stdout, masked.outcome, masked.ok), ("insert ***\n", "ok", False))
+        self.assertIn("was replaced by ***", " ".join(masked.notices))
 
 
 class MachineThatIsOff(NetworkCase):

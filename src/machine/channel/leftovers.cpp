@@ -15,7 +15,7 @@
 namespace p2p {
 namespace {
 
-/// Each costs about 200 bytes of the service's memory limit. Files beyond it get no warning.
+/// Each costs about 400 bytes of the service's memory limit. With more files, the user is told that the check is incomplete.
 constexpr std::size_t max_stamped_files = 100'000;
 /// Three of them and the advice must fit into a job's warning.
 constexpr std::size_t max_leftover_name = 70;
@@ -89,7 +89,8 @@ Leftovers::Leftovers(const ServiceEnvironment& service)
 
 std::vector<std::string> Leftovers::warnings(std::vector<std::string> processes) const {
   std::vector<std::string> written, texts;
-  for (const auto& [path, stamp] : stamp_files(service_.temporary_folders)) {
+  const std::map<std::string, std::string> now = stamp_files(service_.temporary_folders);
+  for (const auto& [path, stamp] : now) {
     const auto before = files_.find(path);
     if (before == files_.end() ? files_.size() < max_stamped_files : before->second != stamp)
       written.push_back(path);
@@ -98,6 +99,11 @@ std::vector<std::string> Leftovers::warnings(std::vector<std::string> processes)
     texts.push_back("files that were written into a temporary folder are discarded: " +
                     leftover_names(std::move(written), service_.secrets) +
                     "; write what must last to $DATA_DIR");
+  if (std::max(files_.size(), now.size()) >= max_stamped_files)
+    texts.push_back(
+        fmt::format("the temporary folders have {} files or more, so not all of them were checked; whatever "
+                    "was written there is discarded",
+                    max_stamped_files));
   for (std::string& name : adopted_processes()) processes.push_back(std::move(name));
   if (!processes.empty())
     texts.push_back("background processes are killed, even after nohup or setsid: " +
