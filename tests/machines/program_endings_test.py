@@ -90,10 +90,10 @@ class Endings(ProgramCase):
 
     def test_3_the_node_stops_it_if_the_installed_release_cannot_adopt(self):
         old = self.deploy("old")
-        self.host.run("mv /usr/lib/p2p_admin/end-programs /root")
+        self.host.run("mv /usr/libexec/p2p_admin/end-programs /root")
         self.systemctl("stop")
         self.assertEqual(self.events(old), ENDED)
-        self.host.run("mv /root/end-programs /usr/lib/p2p_admin")
+        self.host.run("mv /root/end-programs /usr/libexec/p2p_admin")
         self.systemctl("start")
 
     def test_4_removing_the_package_stops_it(self):

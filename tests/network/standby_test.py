@@ -70,10 +70,14 @@ class Standby(StandbyCase):
     def test_a_standby_that_has_stopped_responding_is_reported_before_it_counts_as_off(self):
         self.start_cluster()
         self.add_standby(self.hub2, self.hub)
-        self.hub.run("coordinators")
+        self.hub.stop()
+        self.hub.start("coordinator", env={"P2P_GOSSIP_PROBE_INTERVAL": "2s"})   # a suspicion then lasts long enough to see it
+        until(lambda: self.hub.ran("coordinators").returncode == 0, "both coordinators", 60)
         self.hub2.stop(signal.SIGKILL)
-        until(lambda: "hub2" not in self.hub.ran("nodes", "--status", "alive", "-o", "name").stdout.split(), "the suspicion")
-        self.hub.run("coordinators", code=7)
+        until(lambda: self.hub.nodes("suspected") == ["hub2"], "the suspicion", 60)
+        ran = self.hub.ran("coordinators")
+        self.assertEqual(ran.returncode, 7)
+        self.assertIn("hub2 has stopped responding", ran.stdout + ran.stderr)
 
     def test_a_writer_that_returns_hands_over_its_revocations_and_can_become_the_standby(self):
         self.start_cluster("web")
