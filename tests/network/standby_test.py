@@ -64,7 +64,8 @@ class Standby(StandbyCase):
         self.assertIn("hello", off.run("call", "greeter.version", "--target", "local"))
         self.hub2.stop()
         self.hub2.start("coordinator")
-        self.hub2.wait_nodes("hub2", "off", "web")
+        for machine in self.hub2, off, web:   # a worker takes changes only from a coordinator that it sees alive
+            machine.wait_nodes("hub2", "off", "web")
         self.hub2.run("user", "rm", "eve", "--yes")
 
     def test_a_standby_that_has_stopped_responding_is_reported_before_it_counts_as_off(self):
