@@ -41,6 +41,7 @@ class Interruptions(Applying, QuorumCase):
         self.start_three("web")
         self.user = self.hub
         self.kill_the_client_after_each_request()
+        self.export_labels_through_another_coordinator()
         self.edit_after_the_plan()
         self.kill_the_writer()
 
@@ -94,6 +95,13 @@ class Interruptions(Applying, QuorumCase):
                     self.wait_for_steps(steps[done:])
         self.assertEqual(requests(interrupted), requests(uninterrupted))
         self.matches(text, "--prune")
+
+    def export_labels_through_another_coordinator(self):
+        writer = self.writer()
+        for number in 11, 12, 13, 14, 15, 3:
+            writer.run("label", "web", f"round={number}")
+            for other in self.others(writer):
+                self.assertIn(f'web = {{ round = "{number}" }}', other.run("export"))
 
     def confirmed_after(self, text, edit):
         """Runs `edit` while `apply` asks. Returns the exit status and all output."""

@@ -86,6 +86,27 @@ void notify_machine(AccessContext& node, const InventorySync& inventory, const s
       });
 }
 
+/// Lets the other coordinators fetch the change before the command returns:
+///
+///  1. `label` changes web-1 through the writer, and returns.
+///  2. `export` or `apply --check` asks another coordinator, which would still list the former labels.
+///
+/// A coordinator that does not respond, or whose release refuses the request, gets the change with its next poll.
+void refresh_coordinators(AccessContext& node, Job done) {
+  const ClusterViewPtr members = node.peers.members();
+  std::vector<std::string> ids = node.leadership.other_coordinators();
+  std::erase_if(ids, [&members](const std::string& id) {
+    const ClusterMember* const member = members->find(id);
+    return member == nullptr || member->status != MemberStatus::alive;
+  });
+  if (ids.empty()) return done();
+  const auto refresh = [&node](std::size_t, const std::string& id, NodeDone refreshed) {
+    node.peers.request(label_notice, {.node = id, .body = Value{{"refresh", true}}}, std::move(refreshed));
+  };
+  fan_out(node.loop, std::move(ids), Peers::request_rules, refresh,
+          [done = std::move(done)](const std::vector<FanOutRow>&) mutable { done(); });
+}
+
 /// `rows`: as from InventorySync::change_labels. Machines without a change are notified too, so that a repeated request
 /// says whether they have their labels by now.
 void confirm_labels(AccessContext& node, const InventorySync& inventory, std::vector<LabelledMachine> rows,
@@ -97,13 +118,17 @@ void confirm_labels(AccessContext& node, const InventorySync& inventory, std::ve
     notify_machine(node, inventory, id, deadline, std::move(notified));
   };
   fan_out(node.loop, std::move(ids), Peers::request_rules, notify,
-          [rows = std::move(rows), done = std::move(done)](const std::vector<FanOutRow>& outcomes) mutable {
+          [&node, rows = std::move(rows),
+           done = std::move(done)](const std::vector<FanOutRow>& outcomes) mutable {
             for (const FanOutRow& outcome : outcomes) {
               LabelledMachine& row = rows[outcome.index];
               row.is_confirmed = outcome.ok();
               if (outcome.error) row.reason = outcome.error->message();
             }
-            done(LabelResponse{std::move(rows)});
+            refresh_coordinators(
+                node, [response = LabelResponse{std::move(rows)}, respond = std::move(done)]() mutable {
+                  respond(std::move(response));
+                });
           });
 }
 
@@ -232,9 +257,13 @@ Result<BatchStart> read_label_batch(AccessContext& node, InventorySync* inventor
 
 void add_label_routes(AccessContext& node, InventorySync* inventory) {
   node.peers.handle(label_notice, [&node, inventory](const PeerCall& call, NodeDone reply) {
-    const Result<void> taken =
-        inventory == nullptr ? fail(no_labels()) : inventory->take_own_labels(call.body);
-    if (!taken) return reply(fail(taken.error()));
+    if (inventory == nullptr) return reply(fail(no_labels()));
+    if (call.body["refresh"] == Value(true))
+      return inventory->refresh([respond = std::make_shared<NodeDone>(std::move(reply))](bool is_current) {
+        (*respond)(Value{{"current", is_current}});
+      });
+    if (const Result<void> taken = inventory->take_own_labels(call.body); !taken)
+      return reply(fail(taken.error()));
     confirm_with_variables(node, std::move(reply));
   });
   const RouteCheck writes = [&node, inventory](ApiContext&, const Request&) {
