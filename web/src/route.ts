@@ -23,6 +23,7 @@ export function parameter(name: string): string {
 
 /** Changes parameters without a new entry in the browser's history. */
 export function setParameters(changes: Record<string, string>): void {
+  if (location.hash !== hash.peek()) return; // the user has just left this page, and `hashchange` is yet to come
   const all = { ...Object.fromEntries(route.peek().parameters), ...changes };
   history.replaceState(null, '', link(route.peek().parts, all));
   hash.value = location.hash;
