@@ -77,7 +77,7 @@ class Standby(StandbyCase):
         self.hub2.stop(signal.SIGKILL)
         until(lambda: self.hub.nodes("suspected") == ["hub2"], "the suspicion", 60)
         ran = self.hub.ran("coordinators")
-        self.assertEqual(ran.returncode, 7)
+        self.assertEqual(ran.returncode, 0, "scripts take 7 to mean that it counts as off")
         self.assertIn("hub2 has stopped responding", ran.stdout + ran.stderr)
 
     def test_a_writer_that_returns_hands_over_its_revocations_and_can_become_the_standby(self):

@@ -78,7 +78,6 @@ Result<int> show_coordinators(const Invocation& args, CliContext& cli, NodeSessi
   const Array& rows = (*document)["coordinators"].as_array();
   if (const Value& quorum = (*document)["quorum"]; !quorum.is_null())
     return is_full_quorum(quorum) ? 0 : exit_partial;
-  if (std::ranges::any_of(rows, &is_suspected_coordinator)) return exit_partial;
   return !rows.empty() && std::ranges::all_of(rows, &is_running_coordinator) ? 0 : exit_partial;
 }
 
@@ -299,7 +298,7 @@ Command coordinators_command() {
               "The writer changes users, labels and deployments, and admits machines. A second coordinator "
               "is its standby, which serves commands "
               "and logins. Three or more vote, and elect a new writer by themselves.\nExits with status 7 if "
-              "a coordinator is off, has stopped responding or does not vote.",
+              "a coordinator is off or does not vote.",
           .any_node = true,
           .prints_list = true};
 }
