@@ -28,7 +28,13 @@ def deploy(hub, name, nodes, settings=SLEEPER):
     hub.run("deploy", name, "--node", nodes, "--healthy-for", "0s", "--batch", "2", "--yes")
 
 
-class ServiceCommands(ApplyCase):
+class MarkingCase(ApplyCase):
+    def marked(self, mark, service="shop"):
+        """The machines on which that file is in the service's data folder."""
+        return [name for name in self.NAMES if list(find(self.net[name].state, f"{service}/{mark}"))]
+
+
+class ServiceCommands(MarkingCase):
     """`shop` runs on web1 and web2, and not on the coordinator."""
 
     @classmethod
@@ -37,10 +43,6 @@ class ServiceCommands(ApplyCase):
         code, said = cls.hub.tool(None, "var", "set", "PASSWORD", "--for", "shop", "--node", "web1,web2", text=SECRET)
         assert code == 0, said
         deploy(cls.hub, "shop", "web1,web2", SHOP)
-
-    def marked(self, mark, service="shop"):
-        """The machines on which that file is in the service's data folder."""
-        return [name for name in self.NAMES if list(find(self.net[name].state, f"{service}/{mark}"))]
 
     def key_of(self, name, role):
         return self.hub.run("user", "add", name, "--role", role, "--api-key", "-q").strip()
@@ -169,18 +171,6 @@ class ServiceCommands(ApplyCase):
         self.assertIn("only web1 of the selected ones was chosen", ran.stderr)
         self.assertEqual(self.marked("hers"), ["web1"])
 
-    def test_a_runbook_of_the_file_is_exported_and_follows_its_service(self):
-        text = """[runbooks.dump]\njob = { in = "blog", command = 'echo dumped >"$DATA_DIR/dump"; echo done' }\n"""
-        said = self.apply(text)
-        self.assertIn("blog is not deployed", said)
-        self.assertNotIn("all machines", said)
-        self.matches(text)
-        self.assertEqual(self.exported()["runbooks"]["dump"]["job"]["in"], "blog")
-        for node in "web2", "web1":
-            deploy(self.hub, "blog", node)
-            self.assertEqual(self.hub.run("run", "--runbook", "dump"), f"{node} | done\n")
-            self.assertIn(node, self.marked("dump", "blog"))
-
     def test_a_schedule_runs_it_on_one_machine(self):
         self.hub.run("runbook", "set", "tick", "--in", "shop", "--cron", "* * * * *", "--", 'touch "$DATA_DIR/tick"')
         self.addCleanup(self.hub.run, "runbook", "rm", "tick", "--yes")
@@ -218,6 +208,22 @@ class ServiceCommands(ApplyCase):
         self.assertEqual(self.marked("python"), ["web1"])
         self.assertEqual((masked.stdout, masked.outcome, masked.ok), ("insert ***\n", "ok", False))
         self.assertIn("was replaced by ***", " ".join(masked.notices))
+
+
+class ClusterFile(MarkingCase):
+    """In a cluster of its own, because the writer changes its table whenever it learns of a service's data."""
+
+    def test_a_runbook_of_the_file_is_exported_and_follows_its_service(self):
+        text = """[runbooks.dump]\njob = { in = "blog", command = 'echo dumped >"$DATA_DIR/dump"; echo done' }\n"""
+        said = self.apply(text)
+        self.assertIn("blog is not deployed", said)
+        self.assertNotIn("all machines", said)
+        self.matches(text)
+        self.assertEqual(self.exported()["runbooks"]["dump"]["job"]["in"], "blog")
+        for node in "web2", "web1":
+            deploy(self.hub, "blog", node)
+            self.assertEqual(self.hub.run("run", "--runbook", "dump"), f"{node} | done\n")
+            self.assertIn(node, self.marked("dump", "blog"))
 
 
 class MachineThatIsOff(NetworkCase):

@@ -169,6 +169,7 @@ class Standby(StandbyCase):
         self.hub2.stop(signal.SIGKILL)
         self.hub2.start("coordinator")
         self.hub2.wait_nodes("hub2", "web1", "web2")
+        self.wait_until_writer_is_off()
         call = "call", "system.get_process_info", "pid=1", "--target"
         self.laptop.run(*call, "web1")
         self.assertIn("no rule allows", self.laptop.ran(*call, "hub2").stderr)

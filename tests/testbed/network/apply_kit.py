@@ -42,6 +42,12 @@ def stored(machine):
     return tables, sorted(str(path) for path in machine.state.glob("packages/*"))
 
 
+def deployments_and_data(tables):
+    """The deployments without the machines on which they have data, and those machines."""
+    rows = json.loads(json.loads(tables["deployments.json"])["table"])["deployments"] if "deployments.json" in tables else []
+    return rows, [row.pop("data_nodes", None) for row in rows]
+
+
 class Applying:
     """Needs `net`, and `user`: the machine that runs the commands."""
 
@@ -131,7 +137,11 @@ class Applying:
         with self.audited() as records:
             yield
         self.assertEqual(records, [])
-        self.assertEqual(stored(self.hub), before)
+        after = stored(self.hub)
+        (rows_before, data_before), (rows_after, data_after) = deployments_and_data(before[0]), deployments_and_data(after[0])
+        if data_after != data_before:   # the writer records by itself, at any time, where services have data
+            before[0]["deployments.json"], after[0]["deployments.json"] = rows_before, rows_after
+        self.assertEqual(after, before)
 
 
 class ApplyCase(Applying, NetworkCase):
