@@ -47,6 +47,16 @@ def ping_seconds(machine: Machine) -> float:
     return time.monotonic() - begun
 
 
+def destroy_database(machine: Machine) -> None:
+    """Also removes its snapshot, from which a node would repair it."""
+    stores = machine.state / "stores"
+    until((stores / "notes.snapshot").exists, machine.text)
+    with (stores / ".snapshots.lock").open() as lock:  # no node writes another snapshot meanwhile
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        (stores / "notes.snapshot").unlink()
+        (stores / "notes.db").write_text("")
+
+
 class Local(NetworkCase):
     def test_nodes_share_the_store_of_a_service_that_was_installed_by_hand(self) -> None:
         self.share(is_database=True)
@@ -85,7 +95,10 @@ class Local(NetworkCase):
         self.assertEqual((ask(own, "store_put", "a", "x" * 250_000)["error"], ask(own, "store_keys")), ("unavailable", []))
         self.assertIn("cannot be saved", own.ran("status").stdout)
         own.tool(*limit, "--fsize=unlimited:")
-        (own.state / ("stores/notes.db" if is_database else "stores/notes.json")).write_text("")
+        if is_database:
+            destroy_database(own)
+        else:
+            (own.state / "stores/notes.json").write_text("")
         self.assertEqual(ask(own, "store_put", "a", 1, "")["reason"], "store_damaged")
         until(lambda: "is damaged" in own.ran("status").stdout, own.text)
         own.run("store", "rm", "notes", "--yes")
