@@ -36,9 +36,9 @@ class Troubles(ApplyCase):
         until(lambda: not self.versions() and not self.versions("db"), self.hub.text, 60)
 
     def versions(self, service="shop"):
-        """Of the copies that respond."""
-        rows = self.hub.ran_json("broadcast", f"{service}.version", "--node", "*").get("results", [])  # an error if it is unknown
-        return {row["node_id"]: row["result"] for row in rows if row["success"]}
+        """Of the copies that respond. Each machine is asked itself, because gossip tells the others a moment later."""
+        calls = {name: self.net[name].ran("call", f"{service}.version", "--target", "local", "-o", "json") for name in self.NAMES}
+        return {name: json.loads(call.stdout) for name, call in calls.items() if call.returncode == 0}
 
     def tiers(self):
         return {name: own["tier"] for name, own in self.exported()["labels"].items() if own}

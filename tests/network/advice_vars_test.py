@@ -126,6 +126,7 @@ class Advice(NetworkCase):
         self.assertNotIn("cannot start", self.enter("p2p_admin deploy ./pair --node web"))
         self.assertRegex(self.enter("p2p_admin deploy ./pair --node web,spare --dry-run"), "pair cannot start on spare .* SIZE")
         self.assertIn("pair still needs SIZE, but loses it on web", self.enter("p2p_admin var move SIZE --node spare", code=7))
+        until(lambda: "pair" in self.ctl.json("nodes", "web")["services"], self.ctl.text, 60)   # `label` relies on gossip
         for option in "--dry-run", "":
             self.assertIn("pair loses SIZE on web", self.enter(f"p2p_admin label web env- {option}"))
         self.problem("variable_not_applied")
