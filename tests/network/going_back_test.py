@@ -58,7 +58,8 @@ class GoingBack(NetworkCase):
         subprocess.run(["tar", "-cf", self.hub.home / "state.tar", "-C", self.hub.state.parent, self.hub.state.name], check=True,
                        capture_output=True)
         self.hub.start("coordinator")
-        self.hub.wait_nodes("hub", "standby", "web")
+        for machine in self.hub, self.standby, self.web:   # a worker takes changes only from a coordinator that it sees alive
+            machine.wait_nodes("hub", "standby", "web")
         later = dict.fromkeys(("both", "gone", "later"), "second")
         for name, value in later.items():
             self.change(name, value)
@@ -91,7 +92,8 @@ class GoingBack(NetworkCase):
         self.hub.run("var", "set", "BOTH=fourth", "--node", "hub")
         self.hub.stop()
         self.standby.start("coordinator")
-        self.standby.wait_nodes("standby", "web")
+        for machine in self.standby, self.web:
+            machine.wait_nodes("standby", "web")
         self.standby.run("coordinators", "recover", "--yes")
         self.assertEqual(self.hub.beside("coordinator").wait(60), 78)
         self.assertEqual(list(superseded(self.standby)), ["the table 'vars' of the removed coordinator hub"])

@@ -141,7 +141,8 @@ class Standby(StandbyCase):
         self.hub.stop()
         self.hub2.start("coordinator")
         self.hub.start("coordinator")
-        self.hub2.wait_nodes("hub", "hub2", "web")
+        for machine in self.hub, self.hub2, self.net["web"]:
+            machine.wait_nodes("hub", "hub2", "web")
         self.assertIn("only the standby", self.hub.run("coordinators", "rm", "hub", "--yes", code=1))
         self.hub.run("coordinators", "rm", "hub2", "--yes")
         self.assert_retires(self.hub2, self.hub2.node)
@@ -168,7 +169,8 @@ class Standby(StandbyCase):
         self.assertEqual(len(greeting()), 1)
         self.hub2.stop(signal.SIGKILL)
         self.hub2.start("coordinator")
-        self.hub2.wait_nodes("hub2", "web1", "web2")
+        for machine in self.hub2, web1, web2:
+            machine.wait_nodes("hub2", "web1", "web2")
         self.wait_until_writer_is_off()
         call = "call", "system.get_process_info", "pid=1", "--target"
         self.laptop.run(*call, "web1")
