@@ -24,7 +24,9 @@ class Teams(Team, NetworkCase):
         machine.stop()
         machine.program = program
         machine.start(role)
-        machine.wait_nodes(*(each.name for each in self.net.all.values() if each.node))
+        running = [each for each in self.net.all.values() if each.node]
+        for each in running:  # the others hear of its return a moment after it has seen them
+            each.wait_nodes(*(one.name for one in running))
 
     def test_an_old_worker_keeps_working_and_the_rules_of_groups_say_that_they_have_no_effect_there(self):
         self.start(NEW)
