@@ -2,6 +2,7 @@
 
 import os
 import signal
+import time
 import unittest
 
 from small_disks import fill_disk, small_disk
@@ -82,6 +83,30 @@ class Deploying(NetworkCase):
             filler.unlink()
             first.run(*deploy)
             self.wait_version(second, "two")
+
+    def test_a_slow_node_is_not_failed_for_a_disk_that_was_full_before_the_rollout(self):
+        with Machines("web1", "web2") as net, small_disk(net["web2"]):
+            first, second = net["web1"], net["web2"]
+            for machine in first, second:  # gossip overlooks the pause below
+                machine.env |= {"P2P_GOSSIP_PROBE_INTERVAL": "2s", "P2P_GOSSIP_PROBE_TIMEOUT": "1500ms"}
+            first.start("coordinator", "--listen", "0.0.0.0", "--node-id", "web1")
+            second.joins(first)
+            first.wait_nodes("web1", "web2")
+            deploy = ("deploy", self.folder(first, "one"), "--node", "web2", "--healthy-for", "100ms")
+            filler = fill_disk(second)
+            self.assert_disk_full(second, first.ran(*deploy), 7)
+            table = first.state / "deployments.json"
+            before = table.read_bytes()
+            with second.output_rule("tcp dport 8001 counter drop"):  # it cannot fetch the table, and so keeps its problem
+                filler.unlink()
+                command = first.beside(*deploy)
+                while table.read_bytes() == before and command.poll() is None:
+                    pass  # without a pause, because the node reports again within milliseconds
+                second.node.send_signal(signal.SIGSTOP)
+                time.sleep(1.2)  # the writer has only the report from before the commit
+                second.node.send_signal(signal.SIGCONT)
+            self.assertEqual(command.wait(60), 0, first.text()[-3000:])
+            self.wait_version(second, "one")
 
     def test_a_full_disk_on_the_coordinator_ends_the_command_with_the_cause(self):
         with Machines("web1", "laptop") as net, small_disk(net["web1"]):

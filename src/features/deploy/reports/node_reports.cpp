@@ -17,6 +17,7 @@ constexpr std::size_t max_stale_proxies = 64;  // in one report; each node also 
 
 struct NodeReports::Poll {
   std::string node;
+  std::uint64_t version;
   Value body;
   NodeDone done;  // empty once the outcome is known
   Executor::TimerId timer = 0;
@@ -45,8 +46,9 @@ void NodeReports::refresh(std::vector<std::string> nodes, std::chrono::milliseco
   });
   Value body{{"version", version}, {"service", also}};
   if (!data.empty()) body.set("data", data);
-  const auto ask = [this, body = std::move(body)](std::size_t, const std::string& node, NodeDone asked) {
-    ask_directly(std::make_shared<Poll>(Poll{node, body, std::move(asked)}));
+  const auto ask = [this, version, body = std::move(body)](std::size_t, const std::string& node,
+                                                           NodeDone asked) {
+    ask_directly(std::make_shared<Poll>(Poll{node, version, body, std::move(asked)}));
   };
   fan_out(peers_.loop(), std::move(nodes), Peers::request_rules, ask,
           [done = std::move(done)](const std::vector<FanOutRow>&) mutable { done(); });
@@ -92,11 +94,11 @@ void NodeReports::on_response(Poll& poll, const Result<Value>& response) {
   --poll.in_flight;
   const bool has_failed = !response && response.error().code() != Errc::not_found;
   if (!poll.done || (has_failed && poll.in_flight > 0)) return;
-  take(poll.node, response);
+  take(poll.node, poll.version, response);
   std::exchange(poll.done, {})(Value());
 }
 
-void NodeReports::take(const std::string& node, const Result<Value>& document) {
+void NodeReports::take(const std::string& node, std::uint64_t asked_version, const Result<Value>& document) {
   if (!document && document.error().code() != Errc::not_found) {
     failed_.insert(node);
     return;
@@ -109,7 +111,8 @@ void NodeReports::take(const std::string& node, const Result<Value>& document) {
   const Value &folder = (*document)["folder"], &services = (*document)["services"];
   Report report{.at = peers_.loop().clock().now(),
                 .folder = folder.is_string() ? folder.as_string() : "",
-                .services = {}};
+                .services = {},
+                .asked_version = asked_version};
   if (const Value& problem = (*document)["problem"]; problem.is_string())
     report.problem = problem.as_string().substr(0, 500);
   report.lacks_accounts = (*document)["accounts"] != Value(true);

@@ -34,7 +34,8 @@ class NodeReports {
     std::string problem{};       ///< why it cannot store the table of this node
     DrainStage drain = DrainStage::none;
     std::map<std::string, std::string> stale_proxies{};  ///< as in ProgramListings
-    bool lacks_accounts = false;  ///< it has no launcher, so its services share the node's account
+    bool lacks_accounts = false;      ///< it has no launcher, so its services share the node's account
+    std::uint64_t asked_version = 0;  ///< of this node's table in the request; `problem` is about that one
   };
 
   NodeReports(Peers& peers, const Leadership& leadership);
@@ -60,7 +61,7 @@ class NodeReports {
   void ask_directly(const PollPtr& poll);
   void ask_through_coordinator(const PollPtr& poll);
   void on_response(Poll& poll, const Result<Value>& response);
-  void take(const std::string& node, const Result<Value>& document);
+  void take(const std::string& node, std::uint64_t asked_version, const Result<Value>& document);
 
   Peers& peers_;
   const Leadership& leadership_;

@@ -197,8 +197,10 @@ NodeProgress RolloutRunner::reported_progress(const std::string& node, const std
     return {.presence = Presence::alive};
   if (known->is_unsuitable) return {.presence = Presence::unsuitable};
   const auto report = known->services.find(service);
+  // The last report may precede this rollout, and the node's disk may have room again.
+  const bool is_about_this_table = known->asked_version == table_.snapshot().version;
   return {Presence::alive, true, report == known->services.end() ? ServiceReport() : report->second,
-          known->problem};
+          is_about_this_table ? known->problem : std::string()};
 }
 
 }  // namespace p2p
