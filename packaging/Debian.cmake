@@ -28,7 +28,8 @@ foreach(package p2p-admin p2p-admin-dev)
     set(place ${system})
   endif()
   install(FILES ${packaging}/copyright DESTINATION share/doc/${package} ${place})
-  install(FILES ${texts}/changelog.gz DESTINATION share/doc/${package} ${place})
+  # packaging/build writes it. The archive and the rpm do without, and may be built first.
+  install(FILES ${texts}/changelog.gz DESTINATION share/doc/${package} OPTIONAL ${place})
 endforeach()
 
 # The node refuses a state directory of a newer format; the package refuses to replace the program that can read it.
