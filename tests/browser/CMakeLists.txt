@@ -8,4 +8,4 @@ foreach(name dashboard jobs job_pages notifications problems programs applicatio
 endforeach()
 set_tests_properties(browser.dashboard PROPERTIES TIMEOUT 1500)   # Chromium needs much CPU time, and shares it with other suites
 set_tests_properties(browser.sso PROPERTIES LABELS network)
-set_tests_properties(browser.sso_firefox PROPERTIES LABELS provider)   # only ./run test --all installs Firefox
+set_tests_properties(browser.sso_firefox PROPERTIES LABELS provider)   # only that part and asan_all install Firefox

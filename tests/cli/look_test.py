@@ -309,7 +309,8 @@ class NothingOpened(unittest.TestCase):
         with tempfile.NamedTemporaryFile("r") as trace:
             done = subprocess.run(
                 ["strace", "-f", "-o", trace.name, "-e", "trace=socket,openat,mkdir", PROGRAM, "version"],
-                env=environment(folders), capture_output=True, timeout=60, check=False,
+                env=environment(folders, ASAN_OPTIONS="detect_leaks=0"),  # the leak check cannot run under a tracer
+                capture_output=True, timeout=60, check=False,
             )
             text = trace.read()
         if done.returncode != 0:
