@@ -14,6 +14,9 @@ FILES = "/var/lib/p2p_admin-endpoints"
 RUNS = "/run/p2p-admin-nginx.runs"
 FAILED = "systemctl is-failed p2p-admin-nginx.service"
 REPORTED = "p2p_admin status -o json | grep 'nginx could not be reloaded'"
+# During a reload, nginx's old and new workers both accept connections, so one response says nothing about the next.
+LOADED = f"""cd {FILES} && grep -A1 'upstream p2p-shop' nginx.conf | grep max_fails &&
+    cmp nginx.conf /etc/nginx/conf.d/p2p-admin.conf && test ! -e .reload-nginx && test ! -e .nginx-reloading"""
 # Sends its body four seconds after the new version is listed, which is long after the old one's `linger`.
 UPLOAD = """import http.client, pathlib, time
 upstreams = pathlib.Path("/etc/nginx/conf.d/p2p-admin.conf")
@@ -85,6 +88,7 @@ class Endpoints(MachinesTest):
         pid = int(ctl.run("pgrep -nf 'http[.]server'").out)
         ctl.run(f"install -m 644 /dev/null /proc/{pid}/cwd/scribble && curl -f 127.0.0.1:8080/scribble && kill -9 {pid}")
         wait_for("a successor", lambda: ctl.succeeds("curl -f 127.0.0.1:8080/new"))
+        wait_for("nginx to load the successor's list", lambda: ctl.succeeds(LOADED))
         self.assertIn(" 404 ", ctl.run("curl -i 127.0.0.1:8080/scribble").out)
         wait_for("the old files to be deleted", lambda: not ctl.succeeds("ls /var/cache/p2p_admin-services/*/*/scribble"))
 
