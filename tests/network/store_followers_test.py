@@ -8,6 +8,7 @@ import shutil
 import signal
 import tempfile
 import threading
+import time
 import types
 import unittest
 
@@ -228,9 +229,13 @@ class Followers(QuorumCase):
         self.wait_for_copy()
         good["later"] = saved(hub)["later"]
 
+        prepare_faults(hub)
         self.damage(hub)
         until(lambda: ask(self.web, "store_get", "later")["reason"] == "store_damaged", self.logs)
-        done("install", "-m600", f"-o{hub.user}", standby.state / "stores/notes.snapshot", hub.state / "stores")
+        with fault(hub, "sync 0 stall") as has_stalled:
+            done("install", "-m600", f"-o{hub.user}", standby.state / "stores/notes.snapshot", hub.state / "stores")
+            until(has_stalled, self.logs)
+            time.sleep(3)  # the standby compares its heads every second, and finds the store still damaged
         until((hub.state / "stores/notes.fallback").exists, self.logs)
         self.assertEqual((self.first_read("later"), saved(hub)), (5, good))
 

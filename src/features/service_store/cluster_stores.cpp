@@ -83,7 +83,7 @@ bool ClusterStores::is_busy(const std::string& name) const {
 bool ClusterStores::prepare_fallback() {
   if (control_.is_shared() || !node_.leadership.check_may_write()) return false;
   run_ = std::make_shared<WriterRun>(node_.state, node_.clock);
-  files_.note_gone_back();
+  files_.begin_fallback();
   return true;
 }
 

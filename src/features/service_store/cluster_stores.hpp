@@ -20,6 +20,7 @@ class ClusterStores final : public StoreBackend {
   void run(StoreRequests requests, Ended done) override;
   [[nodiscard]] bool is_preparing() const override { return is_preparing_; }
   [[nodiscard]] bool prepare_fallback() override;
+  void end_fallback() override { files_.end_fallback(); }
   void list(Listed done) override { list_after("", std::move(done)); }
   [[nodiscard]] StoreList summaries() const override;
   void tick() override;

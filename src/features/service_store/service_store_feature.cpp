@@ -19,13 +19,13 @@ class ServiceStoreFeature final : public Feature {
       : node_(node),
         files_(node),
         databases_(node.loop, node.state, std::move(database_work)),
-        snapshots_(node, databases_, [this] { return backend_->prepare_fallback(); }),
         marks_(node, databases_),
         etcd_(node, files_, pauses_, databases_,
               [this](const std::string& id) { return follower_.is_current(id); }),
         follower_(node, files_, pauses_, databases_,
                   [this](const std::string& name) { return etcd_.is_current(name); }),
         backend_(make_backend()),
+        snapshots_(node, databases_, *backend_),
         writer_(node, *backend_, pauses_),
         link_(node, writer_) {
     node.add_routes(store_routes(writer_, follower_));
@@ -107,11 +107,11 @@ class ServiceStoreFeature final : public Feature {
   StoreFiles files_;
   StorePauses pauses_;
   StoreDatabases databases_;
-  StoreSnapshots snapshots_;
   StoreMarks marks_;
   EtcdEntries etcd_;
   StoreFollower follower_;
   const std::unique_ptr<StoreBackend> backend_;
+  StoreSnapshots snapshots_;
   StoreWriter writer_;
   StoreLink link_;
   std::map<std::string_view, double> outcomes_;

@@ -33,6 +33,8 @@ class StoreBackend {
 
   /// Call it before a store falls back to its snapshot. False if the store is repaired from another node instead.
   [[nodiscard]] virtual bool prepare_fallback() { return true; }
+  /// Call it after each fallback that was prepared, whether or not it has succeeded.
+  virtual void end_fallback() {}
 
   virtual void list(Listed done) = 0;
   /// As last seen by this node.

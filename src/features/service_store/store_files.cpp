@@ -67,10 +67,21 @@ Result<StoreRound> StoreFiles::update(const StateDir& state, std::span<const Sto
   return round;
 }
 
-void StoreFiles::note_gone_back() {
-  has_gone_back_ = true;
+void StoreFiles::await_standby() {
   are_databases_merged_ = false;
-  awaits_standby_until_ = node_.clock.now() + time_for_standby;
+  awaits_standby_since_ = node_.clock.now();
+  awaits_standby_until_ = awaits_standby_since_ + time_for_standby;
+}
+
+void StoreFiles::begin_fallback() {
+  has_gone_back_ = true;
+  ++unfinished_fallbacks_;
+}
+
+/// The wait begins only now. Until then the store was damaged, and so the standby seemed to have nothing to merge.
+void StoreFiles::end_fallback() {
+  --unfinished_fallbacks_;
+  await_standby();
 }
 
 Result<void> StoreFiles::load(const StoreStates& databases) {
@@ -86,10 +97,10 @@ Result<void> StoreFiles::load(const StoreStates& databases) {
   const bool has_fallen_back = std::ranges::any_of(databases, [this](const auto& each) {
     return node_.state.read(store_fallback_file(each.first)) || node_.state.read(store_loss_file(each.first));
   });
-  has_gone_back_ = generation > 0;
-  if (has_fallen_back) note_gone_back();
+  has_gone_back_ = generation > 0 || has_fallen_back;
+  if (has_fallen_back) await_standby();
   if (generation > microseconds_of(node_.clock.wall() - recent_restore) && !control_.is_shared()) {
-    awaits_standby_until_ = node_.clock.now() + time_for_standby;
+    await_standby();
     // Texts from etcd have no lineage either, but the standby may have been off when they were written.
     if (predates_store_lineages(node_.state))
       for (auto& [name, replica] : replicas_) replica.mark_as_restored();

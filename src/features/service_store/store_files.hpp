@@ -44,10 +44,11 @@ class StoreFiles {
   [[nodiscard]] bool is_committing() const { return commit_.has_value(); }
   /// For some seconds after a restore, until the standby has handed over its newer replicas.
   [[nodiscard]] bool awaits_standby() const {
-    return node_.clock.now() < awaits_standby_until_ && has_standby();
+    return (unfinished_fallbacks_ > 0 || node_.clock.now() < awaits_standby_until_) && has_standby();
   }
-  /// A database has lost commits, which a standby may still have.
-  void note_gone_back();
+  /// A database is replaced with its snapshot, and so loses commits that a standby may still have.
+  void begin_fallback();
+  void end_fallback();
   /// For StoreFollower on the writer: a merge is under way; the standby's databases have nothing newer.
   void await_standby_longer();
   void note_databases_merged() { are_databases_merged_ = true; }
@@ -84,6 +85,7 @@ class StoreFiles {
     NodeDone reply;
   };
 
+  void await_standby();
   void share(const std::string& name);
   /// Without a text, the writer has no such store.
   void adopt(const std::string& name, std::optional<std::string_view> text);
@@ -116,7 +118,8 @@ class StoreFiles {
   std::map<std::string, Object> superseded_;      // likewise
   std::optional<Commit> commit_;                  // to a file
   std::optional<Offer> offer_;                    // waits for that commit
-  Instant awaits_standby_until_{};
+  Instant awaits_standby_since_{}, awaits_standby_until_{};
+  std::size_t unfinished_fallbacks_ = 0;
   bool are_databases_merged_ = false, writer_has_databases_ = false;
   std::string followed_term_, last_saved_, save_error_, replication_error_;
   bool is_saving_ = false, is_replicating_ = false, has_gone_back_ = false;

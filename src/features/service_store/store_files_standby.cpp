@@ -12,6 +12,8 @@ namespace {
 constexpr std::size_t stores_per_exchange = 8;
 constexpr const char* has_databases_member = "/databases";  // not the name of a service
 constexpr std::chrono::seconds time_after_merge{10};
+/// How long a writer that has gone back keeps waiting for merges. It serves no store until then, and a merge may fail repeatedly.
+constexpr std::chrono::seconds time_for_first_merges{50};
 constexpr PeerRoute store_replication_route{.verb = "POST",
                                             .pattern = "/peer/stores/copy",
                                             .scope = "admin:nodes",
@@ -137,7 +139,9 @@ Value StoreFiles::changes_for_standby(const Value& marks, bool standby_merges) {
 }
 
 void StoreFiles::await_standby_longer() {
-  if (awaits_standby()) awaits_standby_until_ = node_.clock.now() + time_after_merge;
+  const Instant now = node_.clock.now();
+  if (awaits_standby() && now < awaits_standby_since_ + time_for_first_merges)
+    awaits_standby_until_ = now + time_after_merge;
 }
 
 void StoreFiles::take_offer(const Value& message, NodeDone reply) {

@@ -12,8 +12,6 @@ namespace {
 
 constexpr std::chrono::seconds follower_lag_reported{10};  // longer than an election
 constexpr std::chrono::seconds follower_retry_pause{3};
-/// How long after its start a restored writer keeps waiting for merges. It serves no store until then, and a merge may fail repeatedly.
-constexpr std::chrono::seconds time_for_first_merges{50};
 
 bool has_all_heads(const Value& heads) {
   for (const auto& [name, head] : heads.as_object())
@@ -108,8 +106,7 @@ Value StoreFollower::synced_heads() const {
 
 void StoreFollower::tick() {
   transfers_.tick();
-  if ((is_merging_ || transfers_.is_sending()) && node_.clock.now() < started_at_ + time_for_first_merges)
-    files_.await_standby_longer();
+  if (is_merging_ || transfers_.is_sending()) files_.await_standby_longer();
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const writer =
       node_.leadership.is_standby() ? view->find(node_.leadership.coordinators().front()) : nullptr;

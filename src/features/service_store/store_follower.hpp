@@ -88,7 +88,6 @@ class StoreFollower {
 
   std::map<std::string, Report> reports_;  // by node
   bool is_merging_ = false;
-  const Instant started_at_ = node_.clock.now();
 };
 
 }  // namespace p2p

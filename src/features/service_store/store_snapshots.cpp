@@ -40,11 +40,12 @@ void StoreSnapshots::fall_back_where_needed() {
       continue;
     }
     const auto written_at = store_snapshot_time(node_.state, name);
-    if (!written_at || written_at == tried || !prepare_fallback_()) continue;
+    if (!written_at || written_at == tried || !backend_.prepare_fallback()) continue;
     tried = written_at;
     databases_.run_on_folder(
         [&state = node_.state, name](StoreFolder& folder) { return check_or_fall_back(state, folder, name); },
         [this](const Result<bool>& has_fallen_back) {
+          backend_.end_fallback();
           if (!has_fallen_back) node_.log.error("Store", "{}", has_fallen_back.error().message());
         });
   }

@@ -6,14 +6,14 @@
 
 #include "database/store_databases.hpp"
 #include "feature/feature.hpp"
+#include "service_store/store_backend.hpp"
 
 namespace p2p {
 
 class StoreSnapshots {
  public:
-  /// `prepare_fallback`: as in StoreBackend.
-  StoreSnapshots(ClusterContext& node, StoreDatabases& databases, std::function<bool()> prepare_fallback)
-      : node_(node), databases_(databases), prepare_fallback_(std::move(prepare_fallback)) {}
+  StoreSnapshots(ClusterContext& node, StoreDatabases& databases, StoreBackend& backend)
+      : node_(node), databases_(databases), backend_(backend) {}
 
   void tick();
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
@@ -32,7 +32,7 @@ class StoreSnapshots {
 
   ClusterContext& node_;
   StoreDatabases& databases_;
-  const std::function<bool()> prepare_fallback_;
+  StoreBackend& backend_;
   std::map<std::string, Last> last_;
   /// Each store that has had a database, with the time of the snapshot that was tried for its present damage.
   std::map<std::string, std::optional<std::filesystem::file_time_type>> tried_snapshots_;
