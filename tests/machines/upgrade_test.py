@@ -96,7 +96,8 @@ class Faults(UpgradeCase):
         self.assertIn("nothing was changed", self.upgrade(f"/root/refusing.deb --node web-1 {QUICK}", code=7))
 
     def test_what_cannot_work_is_refused_before_any_machine_changes(self):
-        for name, content in (("new", package("9.4")), ("old", package("0.9")), ("arm", package("9.4", architecture="s390x"))):
+        packages = {"new": package("9.4"), "old": package("0.9"), "arm": package("9.4", architecture="s390x")}
+        for name, content in packages.items():
             self.ctl.put(f"/root/{name}.deb", content)
         self.assertIn("not a Debian package", self.upgrade(f"/etc/passwd {QUICK}", code=2))
         self.assertIn("--sha256 does not name", self.upgrade(f"/root/new.deb --sha256 {'0' * 64} {QUICK}", code=2))
@@ -107,7 +108,8 @@ class Faults(UpgradeCase):
         self.ctl.put("/root/refusing.deb", package("9.4", {"DEBIAN/preinst": "#!/bin/sh\nexit 1\n"}))
         self.assertIn("nothing was changed", self.upgrade(f"/root/refusing.deb {QUICK}", code=7))
         self.assertEqual(self.web.run("systemctl show --property MainPID p2p-admin@worker").out, pid)
-        self.other.small_disk("/var/lib/p2p_admin-upgrade", 45)
+        # Room for both files and for the reserve of 32 MiB, but not for unpacking. The size of a package depends on the build.
+        self.other.small_disk("/var/lib/p2p_admin-upgrade", len(packages["arm"] + packages["new"]) // 2**20 + 34)
         self.addCleanup(self.other.run, "umount /var/lib/p2p_admin-upgrade")
         self.assertRegex(self.upgrade(f"/root/arm.deb /root/new.deb {QUICK}", code=1), "web-2.* MiB free, and the upgrade needs")
 
