@@ -22,13 +22,14 @@ TILL = python_service("""
         super().__init__(*args, **options)
         self.info.dependencies = ["shop"]
 """ + LOOK, toml="config.ready = true\n")
-# The server takes a while to accept a new password, and the client logs in at once.
+# The server accepts a new password only when the test permits it, and the client logs in at once.
 SERVER = python_service("""
     async def initialize(self):
         open(self.config["file"], "w").write(self.config["word"])
 
     async def config_changed(self):
-        await asyncio.sleep(5)
+        while not os.path.exists(self.config["file"] + ".permitted"):
+            await asyncio.sleep(0.1)
         await self.initialize()
 """, toml='vars = { word = "WORD", file = "FILE" }\n')
 CLIENT = python_service("""
@@ -239,9 +240,16 @@ class Advice(NetworkCase):
         self.has("word", "stolen-word", "client", "app")
         command = "p2p_admin var set WORD --node app,db"
         [option] = re.findall(r"set it with (--\w+), and then reload", self.enter(command, "fresh-word", code=7))
-        printed = self.enter(f"{command} {option}", "fresh-word", code=7)
-        self.assertIn("waiting for db: server is loading or applying the value", printed)
-        [failed] = re.findall(r"app: failed: (\w+):", printed)
+        printed = self.net.folder / "printed"
+        words = self.ctl.words(*command.split()[1:], option, "--healthy-for", "0s")
+        with printed.open("w") as output, subprocess.Popen(
+                words, env=self.ctl.env, stdin=subprocess.PIPE, stdout=output, stderr=output, text=True) as change:
+            change.stdin.write("fresh-word")
+            change.stdin.close()
+            until(lambda: "waiting for db: server is loading or applying the value" in printed.read_text(), printed.read_text)
+            [failed] = until(lambda: re.findall(r"app: failed: (\w+):", printed.read_text()), printed.read_text)
+            file.with_suffix(".permitted").touch()
+            self.assertEqual(change.wait(60), 7, printed.read_text())
         self.problem("variable_not_applied")
         [fix] = re.findall(r"fix: (.*)  #", self.ctl.ran("status").stdout)
         self.assertEqual(fix, f"p2p_admin service reload {failed} --node app")
