@@ -5,6 +5,7 @@ import itertools
 import os
 import signal
 import tempfile
+import time
 import unittest
 
 from store_faults import fault, prepare_faults, status
@@ -64,6 +65,12 @@ class Coordinator(NetworkCase):
         self.hub.stop(signal.SIGKILL)
         self.hub.start("coordinator")
 
+    def put_before_a_fault(self, key, value):
+        """The writer syncs the store's mark within two ticks after a write. That sync must not meet the next write's fault."""
+        version = ask(self.web, "store_put", key, value)
+        time.sleep(3)
+        return version
+
     def fill_the_document(self):
         hub, web = self.hub, self.web
         self.assertEqual(ask(web, "fill", "old/", 220, 1000), 220)
@@ -105,7 +112,7 @@ class Coordinator(NetworkCase):
         hub, web = self.hub, self.web
         torn = [(f"write {count} kill", [0]) for count in (range(0, 100, 7) if IS_LONG else [41])]
         for rule, expected in [*torn, ("sync 0 kill", [0, 200])]:
-            confirmed = ask(web, "store_put", "before", rule)
+            confirmed = self.put_before_a_fault("before", rule)
             with fault(hub, rule):
                 result = ask(web, "store_write", [("put", f"{rule}/{n}", "x" * 2000, "") for n in range(200)])
             self.assertEqual(result["reason"], "outcome_unknown")
@@ -115,7 +122,7 @@ class Coordinator(NetworkCase):
 
     def fail_and_stall_the_disk(self):
         hub, web = self.hub, self.web
-        version = ask(web, "store_put", "disk", 1)
+        version = self.put_before_a_fault("disk", 1)
         with fault(hub, "sync 0 stall") as was_met:
             write = POOL.submit(ask, web, "store_put", "disk", 2, version)
             until(was_met, hub.text)
