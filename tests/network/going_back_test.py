@@ -115,9 +115,15 @@ class GoingBack(NetworkCase):
         (self.hub.home / "notes").rename(self.hub.home / "other")
         self.hub.run("deploy", self.hub.home / "other", "--node", "hub", "--yes", "--healthy-for", "0s")
         web.start("worker")
-        until(lambda: table(web, "deployments") == table(self.hub, "deployments"), lambda: self.hub.text() + web.text(), 60)
-        deployments = {row["service"]: row for row in table(web, "deployments")["deployments"]}
+
+        def merged():
+            """The worker may have been killed before it saved the end of the rollout, which the writer then completes again."""
+            own = table(web, "deployments")
+            has_ended = all(row["rollout"]["status"] != "running" for row in own["deployments"])
+            return has_ended and own == table(self.hub, "deployments") and own["deployments"]
+        deployments = {row["service"]: row for row in until(merged, lambda: self.hub.text() + web.text(), 60)}
         self.assertEqual(sorted(deployments), ["notes", "other"])
+        self.assertEqual(list(deployments["notes"]["epochs"]), ["web"], f"{deployments}\n{self.hub.text()}{web.text()}")
         self.assertGreater(deployments["notes"]["epochs"]["web"], on_hub)
         self.assertEqual(superseded(self.hub), {})
 
