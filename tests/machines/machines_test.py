@@ -43,6 +43,14 @@ class Harness(MachinesTest):
         machine.small_disk("/mnt/small", mib=1)
         self.assertIn("No space left", machine.run("head -c 2M /dev/zero > /mnt/small/file", code=1).err)
 
+    def test_a_machine_reboots_although_a_command_on_it_is_stopped(self):
+        """At a shutdown, systemd stops every process for a moment, also the command that asks whether the machine is back."""
+        machine, = self.machines().add("one", install=False)
+        command = machine.start("kill -STOP $$")
+        wait_for("the command to stop", lambda: machine.succeeds("pgrep --runstates T bash"))
+        machine.reboot()
+        self.assertLess(command.wait(10), 0)
+
     def test_a_node_in_its_sandbox_sees_the_boot_id_of_its_machine(self):
         ctl, web = self.cluster(workers=1)
         self.assertIn(web.boot_id(), ctl.run(f"p2p_admin run --node web-1 -- cat {BOOT_ID}").out)

@@ -13,6 +13,7 @@ To run one file by hand: tests/run.py tests/machines/setup_test.py
 """
 
 import contextlib
+import os
 import shlex
 import signal
 import subprocess
@@ -228,7 +229,11 @@ class Machine:
         threading.Thread(target=self._watch, args=(self._power,), daemon=True).start()
 
     def _watch(self, power: "subprocess.Popen[bytes]") -> None:
-        rebooted = power.wait() in (-signal.SIGHUP, 128 + signal.SIGHUP)   # see reboot(2)
+        while power.poll() is None:
+            self._continue_stopped_nsenters()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                power.wait(1)
+        rebooted = power.returncode in (-signal.SIGHUP, 128 + signal.SIGHUP)   # see reboot(2)
         with self._switch:
             if self._power is not power:
                 return
@@ -237,6 +242,14 @@ class Machine:
                 self._power_on()
             else:
                 self._forget_boot()
+
+    def _continue_stopped_nsenters(self) -> None:
+        """At a shutdown, systemd stops all processes for a moment. nsenter stops when its command does, but is outside the
+        machine, so systemd does not continue it. It would never reap the command, and the machine would never go down."""
+        with contextlib.suppress(OSError):   # no command has run yet, or one has just ended: the next round decides
+            for pid in (self._cgroup / "tests/cgroup.procs").read_text().split():
+                if Path(f"/proc/{pid}/stat").read_text().startswith(f"{pid} (nsenter) T"):
+                    os.kill(int(pid), signal.SIGCONT)
 
     def _end_processes(self) -> None:
         (self._folder / "pid").unlink(missing_ok=True)
