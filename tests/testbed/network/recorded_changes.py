@@ -6,7 +6,7 @@ from testbed.files import find
 
 # Every command gets a token, refusals are recorded, and a worker renews its certificate by itself soon after it has joined.
 # The end of a job or rollout can be recorded after its command has returned, so only its start counts.
-NO_CHANGE = {"token.issue", "request", "certificate.renew", "job.end", "deploy.end"}
+NO_CHANGE = {"token.issue", "request", "certificate.renew", "job.end", "deploy.end", "var.end"}
 
 
 def changes_recorded(machine):
