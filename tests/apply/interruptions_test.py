@@ -13,6 +13,7 @@ from testbed.local.deployed_service import SOURCE
 from testbed.local.node import libc
 from testbed.network.apply_kit import FILE, Applying, file_bytes
 from testbed.network.quorum import QuorumCase, users
+from testbed.network.recorded_changes import changes_recorded
 from testbed.wire import until
 
 PAGE = 4096
@@ -77,9 +78,16 @@ class Interruptions(Applying, QuorumCase):
             return self.user.ran_json("apply", FILE, "--prune", "--dry-run").get("steps")
         until(lambda: left() == steps, lambda: f"{steps} are left, not {left()}", 60)
 
+    def statuses_of_rollouts(self):
+        deployments = [page["rollout"]["status"] for page in self.user.json("deploy", "ls")["deployments"]]
+        return [self.user.json("var", "ls")["change"]["status"], *deployments]
+
     def kill_the_client_after_each_request(self):
         def requests(records):
             return sorted((each["action"], each["outcome"]) for each in records if each["actor"] == caller)
+
+        def count_of_records():
+            return sum(len(requests(changes_recorded(machine))) for machine in self.net.all.values())
         self.apply(self.everything(1))
         with self.audited() as uninterrupted:
             self.apply(self.everything(2), "--prune")
@@ -89,11 +97,15 @@ class Interruptions(Applying, QuorumCase):
         self.assertEqual(steps[0], "user rm user2")
         self.assertEqual([" rm " in step or step.startswith("remove") for step in steps],
                          [True] + [False] * 7 + [True] * 4, steps)
+        expected = count_of_records() + len(requests(uninterrupted))
         with self.audited() as interrupted:
             for done in range(1, len(steps) + 1):
                 with self.held_after_one_request(text):
                     self.wait_for_steps(steps[done:])
+            # A change can be read before its outcome is recorded, and its client is no longer there to wait for that.
+            until(lambda: count_of_records() >= expected, lambda: f"{expected} audit records, not {count_of_records()}", 60)
         self.assertEqual(requests(interrupted), requests(uninterrupted))
+        until(lambda: "running" not in self.statuses_of_rollouts(), lambda: f"rollouts: {self.statuses_of_rollouts()}", 60)
         self.matches(text, "--prune")
 
     def export_labels_through_another_coordinator(self):
