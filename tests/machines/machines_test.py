@@ -46,7 +46,7 @@ class Harness(MachinesTest):
     def test_a_machine_reboots_although_a_command_on_it_is_stopped(self):
         """At a shutdown, systemd stops every process for a moment, also the command that asks whether the machine is back."""
         machine, = self.machines().add("one", install=False)
-        command = machine.start("kill -STOP $$")
+        command = machine.start("while true; do kill -STOP $$; done")
         wait_for("the command to stop", lambda: machine.succeeds("pgrep --runstates T bash"))
         machine.reboot()
         self.assertLess(command.wait(10), 0)
