@@ -58,9 +58,11 @@ class Exclusive(unittest.TestCase):
         for node in self.nodes.values():
             node.wait_service("solo", lambda service: service["status"] == "running")
         self.deploy("exclusive = true")
-        pid = str(self.solo.pids("imports")[-1])
+        imports = self.solo.pids("imports")
+        pid = str(imports[-1])
         beats = until(lambda: (self.folders.path / "beats").read_text().partition(f"b {pid} ")[2].split("\n")[1:-3], "beats")
-        self.assertEqual({line.split()[1] for line in beats}, {pid})
+        self.assertEqual({line.split()[1] for line in beats}, {pid},
+                         f"imports: {imports}, and now {self.solo.pids('imports')}\nbeats: {beats[:20]}\n{self.solo.logs()}")
 
 
 if __name__ == "__main__":
