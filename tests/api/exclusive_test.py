@@ -26,8 +26,8 @@ class Exclusive(unittest.TestCase):
         expect_status(code == 0, text + error + self.solo.logs())
         return str(text)
 
-    def deploy(self, settings: str, *options: str) -> None:
-        self.command("a", "deploy", self.solo.write(self.folders.path, settings), "--healthy-for", "0s", *options)
+    def deploy(self, settings: str, *options: str, cleanup: float | str = 0.5) -> None:
+        self.command("a", "deploy", self.solo.write(self.folders.path, settings, cleanup), "--healthy-for", "0s", *options)
 
     def test_one_node_runs_a_folder_and_the_other_takes_over(self) -> None:
         self.solo.write(self.folders.services, "exclusive = true\nreload = 'manual'\ntimeouts.stop = '1s'", cleanup=60)
@@ -54,7 +54,7 @@ class Exclusive(unittest.TestCase):
         self.assertEqual([(row["node_id"], row["state"]) for row in self.nodes["a"].get("/deployments/solo").json["nodes"]],
                          [("b", "running")])
 
-        self.deploy("exclusive = false")
+        self.deploy("exclusive = false", cleanup="3 if self.node_id == 'a' else 0")  # b could start long before a has ended
         for node in self.nodes.values():
             node.wait_service("solo", lambda service: service["status"] == "running")
         self.deploy("exclusive = true")

@@ -20,6 +20,20 @@ class Exclusive(NetworkCase):
         self.restart_nodes()
         self.cut_off_during_a_rollout()
 
+    def test_the_first_exclusive_version_waits_until_an_ordinary_copy_has_ended(self) -> None:
+        """The new node has never run the service, so it knows only the name of its folder."""
+        self.net = self.enterContext(cluster("hub", "web1", "web2"))
+        self.hub = self.net["hub"]
+        self.solo = Solo(self.net.folder, lambda: "\n\n".join(each.text()[-3000:] for each in self.net.all.values()))
+        ordinary = self.solo.write(self.hub.home, "isolation = 'process'", cleanup=3, name="ledger")
+        self.hub.run("deploy", ordinary, "--copies", "1", "--node", "web1", "--healthy-for", "0s")
+        first = self.solo.next_run()
+        until(lambda: self.net["web2"].ran("call", "ledger.health_check").returncode == 0, self.solo.logs)
+        self.hub.run("deploy", self.solo.write(self.hub.home, name="ledger"), "--node", "web2", "--healthy-for", "0s")
+        self.assertEqual((first.node, self.solo.next_run().node), ("web1", "web2"))
+        self.assertEqual(self.solo.pids("cleanups"), [first.pid])
+        self.assertIn("its copy is no longer placed on this node", self.net["web1"].text(), "it was not stopped at once")
+
     def install_by_hand(self) -> None:
         draft = self.solo.write(self.hub.home)
         done("chown", "-R", self.hub.user, draft)

@@ -71,6 +71,8 @@ struct CatalogueDocument {
   std::vector<std::string> starting_services{};
   /// Exclusive services that have stopped there, because planned work moves them.
   std::vector<std::string> moving_services{};
+  /// Services that are not exclusive and take no more calls there, but have not ended yet.
+  std::vector<std::string> stopping_services{};
   std::vector<std::shared_ptr<const CatalogueDocument>> parts{};  ///< of one service each, by its name
   bool is_complete = true;                                        ///< false: parts were not received yet
   std::size_t weight = 0;                                         ///< approximate memory, in bytes

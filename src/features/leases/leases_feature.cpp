@@ -7,6 +7,7 @@
 #include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
 #include "bridge/catalogue_view.hpp"
+#include "bridge/offered_events.hpp"
 #include "feature/placements.hpp"
 #include "host/process_fence.hpp"
 #include "hosting/service_loader.hpp"
@@ -78,29 +79,42 @@ class LeasesFeature final : public Feature {
     const LeaseTime now = own->used_at = ProcessFence::now();
     // In local mode a neighbour may have installed the folder, and this node reads its deployment with the next tick.
     if (!is_deployed && !own->has_ticked) return {awaited, ""};
-    std::string why =
-        now - own->locked_at < other_copy_wait && own->fence->is_empty() ? other_copy(folder) : "";
+    std::string why;
     if (node_.leadership.is_networked() && now + own->holder.renewal_interval() >= own->holder.deadline())
       why = now - own->answered_at < longest_refusal_age && !own->refusal.empty()
                 ? own->refusal
                 : "no writer responds; see `p2p_admin coordinators`";
+    else if (now - own->locked_at < other_copy_wait && own->fence->is_empty())
+      why = other_copy(folder);
     if (why.empty()) return {.fence = own->fence};
     return {awaited, now - own->locked_at < lease_grace ? "" : why};
   }
 
   /// A version that was not exclusive holds no lease, so only the catalogue tells when it has stopped.
+  ///
+  ///  1. A deployment turns `exclusive` on, and places the copy on web-2, which gets the lease at once.
+  ///  2. web-1 still offers the earlier version. It then withdraws it, and lists it as stopping while its cleanup() runs.
+  ///  3. web-2 starts its copy when web-1 does neither, or after `other_copy_wait`.
   [[nodiscard]] std::string other_copy(const std::string& folder) const {
     // All recent versions were exclusive then, and the catalogue lists a dead machine for longer than its lease lasts.
     if (node_.placements->failover(folder).longest < default_failover &&
         !node_.placements->is_rolling(folder))
       return {};
+    // A node that has never run the service does not know its name, which may differ from its folder's.
     const ServiceSlot* const slot = node_.services.find_folder(folder);
+    const std::string& service = slot == nullptr ? folder : slot->service;
     const auto cluster = node_.view.catalogue();
-    const auto offers = cluster->services().find(slot == nullptr ? folder : slot->service);
-    if (offers == cluster->services().end()) return {};
-    for (const auto& offer : offers->second)
-      for (const CatalogueView::Node* other : *offer.nodes)
-        if (!other->self) return "an earlier copy is still running on " + other->id;
+    for (const auto& [name, offers] : cluster->services())
+      for (const auto& offer : offers) {
+        if (name != service && offered_folder(offer) != folder) continue;
+        for (const CatalogueView::Node* other : *offer.nodes)
+          if (!other->self) return "an earlier copy is still running on " + other->id;
+      }
+    for (const CatalogueView::Node& other : cluster->nodes()) {
+      if (other.self || other.document == nullptr) continue;
+      for (const std::string& name : other.document->stopping_services)
+        if (name == service || name == folder) return "an earlier copy is still stopping on " + other.id;
+    }
     return {};
   }
 

@@ -369,7 +369,8 @@ std::string join_catalogues(const std::vector<CatalogueDocumentPtr>& parts, cons
 std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts,
                                   const Value& failed_services, std::vector<std::string> starting_services,
                                   const Value& unhealthy_services, const Value& programs,
-                                  const std::vector<std::string>& moving_services) {
+                                  const std::vector<std::string>& moving_services,
+                                  const std::vector<std::string>& stopping_services) {
   Value documents = Value::object();
   for (const CatalogueDocumentPtr& part : parts)
     documents.make_object().emplace_back(part->services.at(0).name, part->hash);
@@ -378,6 +379,7 @@ std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts
   if (unhealthy_services.size() > 0) index.set("unhealthy", unhealthy_services);
   if (programs.is_object()) index.set("programs", programs);
   if (!moving_services.empty()) index.set("moving", string_array(moving_services));
+  if (!stopping_services.empty()) index.set("stopping", string_array(stopping_services));
   starting_services.resize(std::min(starting_services.size(), CatalogueIndex::max_services - parts.size()));
   if (!starting_services.empty()) index.set("starting", string_array(starting_services));
   return canonical_json(std::move(index));
@@ -409,6 +411,7 @@ Result<CatalogueIndex> read_catalogue_index(std::string_view text) {
   index.unhealthy_services = read_failed_services((*root)["unhealthy"], max_services);
   index.starting_services = read_service_names((*root)["starting"]);
   index.moving_services = read_service_names((*root)["moving"]);
+  index.stopping_services = read_service_names((*root)["stopping"]);
   if ((*root)["programs"].is_object()) index.programs = json::dump((*root)["programs"]);
   return index;
 }

@@ -109,11 +109,12 @@ Result<void> CatalogueStore::add(const std::string& hash, std::string_view text,
     made->unhealthy_services = std::move(index->unhealthy_services);
     made->starting_services = std::move(index->starting_services);
     made->moving_services = std::move(index->moving_services);
+    made->stopping_services = std::move(index->stopping_services);
     made->programs = std::move(index->programs);
     made->is_complete = index->documents.empty();
-    made->weight = sizeof *made + text.size() + made->programs.size() +
-                   (index->documents.size() + made->starting_services.size() + made->moving_services.size()) *
-                       weight_of_part;
+    const std::size_t listed = index->documents.size() + made->starting_services.size() +
+                               made->moving_services.size() + made->stopping_services.size();
+    made->weight = sizeof *made + text.size() + made->programs.size() + listed * weight_of_part;
     made->text = std::make_shared<const std::string>(text);
     document = std::move(made);
     names = std::move(index->documents);

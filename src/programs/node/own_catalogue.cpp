@@ -86,12 +86,17 @@ void OwnCatalogue::update() {
   // That a service begins to start is not worth an announcement: it would delay the one that says that it runs.
   std::vector<std::string> starting = starting_services(), still_starting;
   std::ranges::set_intersection(starting_, starting, std::back_inserter(still_starting));
-  if (catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting), unhealthy(), programs_,
-                                           moving_services())) == index_hash_)
-    return;
+  const std::vector<std::string> moving = moving_services();
+  // The end of a stop does not lengthen the wait for later announcements, because the withdrawal has done so.
+  const bool has_news =
+      catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting), unhealthy(), programs_,
+                                           moving, stopping_)) != index_hash_;
+  std::vector<std::string> stopping = stopping_services(starting);
+  if (!has_news && stopping == stopping_) return;
   starting_ = std::move(starting);
+  stopping_ = std::move(stopping);
   const std::string text =
-      write_catalogue_index(parts, failed_, starting_, unhealthy(), programs_, moving_services());
+      write_catalogue_index(parts, failed_, starting_, unhealthy(), programs_, moving, stopping_);
   auto index = std::make_shared<CatalogueDocument>();
   index->hash = catalogue_hash(text);
   if (Result<CatalogueIndex> read = read_catalogue_index(text); read) {  // as other nodes see it
@@ -106,8 +111,8 @@ void OwnCatalogue::update() {
   }
   const auto longest =
       std::clamp(wait_per_node * static_cast<std::int64_t>(nodes_()), first_wait, longest_wait);
-  if (!index_hash_.empty()) wait_ = std::min(4 * wait_, longest);
-  last_change_ = now;
+  if (has_news && !index_hash_.empty()) wait_ = std::min(4 * wait_, longest);
+  if (has_news) last_change_ = now;
   index_hash_ = index->hash;
   index->weight = sizeof *index + 2 * text.size();
   index->text = std::make_shared<const std::string>(text);
@@ -196,6 +201,19 @@ std::vector<std::string> OwnCatalogue::moving_services() const {
         if (details_.is_moving && details_.is_moving(called)) names.push_back(called);
   std::ranges::sort(names);
   return names;
+}
+
+/// Sorted, with the names of their folders too. An exclusive version on another node waits until these have ended.
+/// Without those that have a document, and without the `starting` ones, whose every failed attempt would change the index.
+std::vector<std::string> OwnCatalogue::stopping_services(const std::vector<std::string>& starting) const {
+  if (!details_.stopping_without_lease) return {};
+  std::set<std::string> names;
+  for (const std::string& name : details_.stopping_without_lease()) {
+    if (written_.contains(name) || std::ranges::binary_search(starting, name)) continue;
+    names.insert(name);
+    if (std::string folder = details_.folder(name); !folder.empty()) names.insert(std::move(folder));
+  }
+  return {names.begin(), names.end()};
 }
 
 /// A service that is being reloaded stays in the catalogue, because its calls wait.

@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -57,6 +58,8 @@ class OwnCatalogue {
     std::function<bool()> awaits_check = {};
     std::function<std::string(std::string_view service)> folder = {};
     std::function<bool(std::string_view service)> is_moving = {};
+    /// The services of which a version that is not exclusive is being stopped. It needs `folder`.
+    std::function<std::set<std::string>()> stopping_without_lease = {};
     std::function<std::string(std::string_view service)> package = {};  ///< empty: it was installed by hand
   };
   using CountNodes = std::function<std::size_t()>;
@@ -109,6 +112,7 @@ class OwnCatalogue {
   [[nodiscard]] Value unhealthy() const;
   [[nodiscard]] std::vector<std::string> starting_services() const;
   [[nodiscard]] std::vector<std::string> moving_services() const;
+  [[nodiscard]] std::vector<std::string> stopping_services(const std::vector<std::string>& starting) const;
   [[nodiscard]] std::map<std::string, Written, std::less<>> written();
   [[nodiscard]] Written write(const std::string& called, const std::string& name,
                               const GenerationPtr& generation);
@@ -125,8 +129,8 @@ class OwnCatalogue {
   std::map<std::string, Kept, std::less<>> kept_;        // documents for earlier versions, by hash
   std::string hash_, index_hash_;
   Value programs_;
-  Value failed_ = Value::object();     // as announced: {service: reason}
-  std::vector<std::string> starting_;  // as announced, sorted
+  Value failed_ = Value::object();                // as announced: {service: reason}
+  std::vector<std::string> starting_, stopping_;  // as announced, sorted
   Executor::TimerId timer_ = 0;
   Instant waits_since_{}, last_change_{};
   std::chrono::milliseconds waited_for_checks_{0};

@@ -149,6 +149,62 @@ TEST_F(OwnCatalogueTest, services_that_start_are_named_with_the_next_change_and_
   EXPECT_EQ(last_->starting_services, Names{});
 }
 
+class StoppingServicesTest : public OwnCatalogueTest {
+ protected:
+  using Names = std::vector<std::string>;
+
+  StoppingServicesTest() {
+    catalogue_.emplace(
+        node_.registry, node_.executor, node_.log,
+        OwnCatalogue::ServiceDetails{
+            .version = [this](std::string_view) { return version_; },
+            .timeout_ms = [](const MethodEntry&) { return 1000; },
+            .folder = [](std::string_view service) { return "old_" + std::string(service); },
+            .stopping_without_lease = [this] { return stopping_; }},
+        [this] { return nodes_; },
+        [this](const Names&, const CatalogueDocumentPtr& document) { last_ = document; });
+    node_.executor.advance(1min);
+  }
+
+  Names announced_after(std::chrono::milliseconds time) {
+    catalogue_->schedule_update();
+    node_.executor.advance(time);
+    return read_catalogue_index(*last_->text)->stopping_services;
+  }
+
+  std::set<std::string> stopping_;
+};
+
+TEST_F(StoppingServicesTest, are_named_with_their_folders_from_their_withdrawal_until_they_have_ended) {
+  stopping_ = {"prices"};
+  EXPECT_EQ(announced_after(1min), Names{}) << "another version is offered";
+  for (const ServiceStatus status :
+       {ServiceStatus::stopping, ServiceStatus::stopped, ServiceStatus::failed}) {
+    prices_.publish(status);
+    EXPECT_EQ(announced_after(1min), (Names{"old_prices", "prices"}));
+    EXPECT_EQ(last_->parts.size(), 0U);
+  }
+  stopping_.clear();
+  EXPECT_EQ(announced_after(1min), Names{});
+}
+
+TEST_F(StoppingServicesTest, do_not_include_failed_attempts_to_start) {
+  stopping_ = {"prices"};
+  prices_.publish(ServiceStatus::error, "has crashed");
+  EXPECT_EQ(announced_after(1min), Names{});
+}
+
+TEST_F(StoppingServicesTest, do_not_delay_the_next_announcement_when_they_end) {
+  stopping_ = {"prices"};
+  prices_.publish(ServiceStatus::stopping);
+  EXPECT_EQ(announced_after(200ms).size(), 2U);
+  stopping_.clear();
+  EXPECT_EQ(announced_after(200ms), Names{});
+  prices_.publish(ServiceStatus::running);
+  node_.executor.advance(200ms);
+  EXPECT_EQ(last_->parts.size(), 1U);
+}
+
 TEST_F(OwnCatalogueTest, an_earlier_catalogue_is_available_for_another_ten_minutes) {
   node_.executor.advance(200ms);
   const std::string before = catalogue_->hash();

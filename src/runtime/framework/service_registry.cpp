@@ -34,7 +34,8 @@ ServiceRegistry::ServiceRegistry(MethodRegistry& methods, ServiceDependencies& d
       listings_(slots_, publisher_, executor_, log_),
       versions_(slots_, listings_, dependencies, times, quiesce,
                 [this] {
-                  if (is_stopping_) stop_next();
+                  if (is_stopping_) return stop_next();
+                  publisher_.notify_any_changed();  // the catalogue lists versions that have yet to end
                 }),
       failures_(slots_, publisher_, executor_, log_, is_stopping_, [this](Slot& at) { retry(at); }),
       waits_(slots_, publisher_, executor_, log_),

@@ -66,10 +66,13 @@ class Solo:
             (folder / name).touch()
             (folder / name).chmod(0o666)
 
-    def write(self, parent: pathlib.Path, settings: str = "exclusive = true", cleanup: float = 0.5) -> pathlib.Path:
+    def write(self, parent: pathlib.Path, settings: str = "exclusive = true", cleanup: float | str = 0.5,
+              name: str = "") -> pathlib.Path:
+        """`cleanup` is in seconds, and may be a Python expression. `name` is the service's, if it is not to be its folder's."""
         (parent / "solo").mkdir(exist_ok=True)
         (parent / "solo/service.toml").write_text(settings + "\n")
-        (parent / "solo/main.py").write_text(SOURCE.format(folder=self.folder, cleanup=cleanup))
+        (parent / "solo/main.py").write_text(SOURCE.format(folder=self.folder, cleanup=cleanup) +
+                                             (f"\n    SERVICE_NAME = {name!r}\n" if name else ""))
         return parent / "solo"
 
     def pids(self, name: str) -> list[int]:

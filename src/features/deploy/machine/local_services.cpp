@@ -110,9 +110,14 @@ void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted&
   if (slot == nullptr || keeper_.report(name).package.empty()) return;
   const bool is_program = slot->running != nullptr && slot->running->settings().process.program &&
                           !slot->running->settings().exclusive;
+  // The loss of its lease stops an exclusive version, but not the version before a deployment that turns `exclusive` on.
+  const bool needs_no_lease =
+      !deployment.is_exclusive() || (slot->running != nullptr ? !slot->running->settings().exclusive
+                                                              : slot->lease == ServiceSlot::Lease::elsewhere);
+  const bool is_moving_away = deployment.move_of(node_.facts.node_id) == CopyMove::stopping;
   const bool is_replaced =
-      deployment.move_of(node_.facts.node_id) == CopyMove::stopping ||
-      (wanted.kind == Wanted::Kind::nothing && !deployment.is_exclusive() &&
+      is_moving_away ||
+      (wanted.kind == Wanted::Kind::nothing && needs_no_lease &&
        (deployment.copies || is_program || deployment.is_stateful() || stopped_.contains(name)));
   if (!is_replaced && stopped_.erase(name) > 0) node_.loader.force_load(name);
   if (!is_replaced || slot->status != ServiceStatus::running || !slot->is_idle() ||
@@ -121,7 +126,8 @@ void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted&
   stopped_.insert(name);
   node_.loader.stand_by(name, no_longer_placed);
   // An exclusive service that merely stands by is started again while it is placed here.
-  if (deployment.is_exclusive()) node_.services.disable(name, no_longer_placed, ServiceSlot::Lease::awaited);
+  if (deployment.is_exclusive() && is_moving_away)
+    node_.services.disable(name, no_longer_placed, ServiceSlot::Lease::awaited);
 }
 
 void LocalServices::add_problems(std::vector<FeatureProblem>& all) const {

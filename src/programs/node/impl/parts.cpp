@@ -297,6 +297,12 @@ void P2PAdminSystem::Parts::make_catalogue() {
   details.is_moving = [this](std::string_view service) {
     return router && router->is_moving({}, service) && router->moving().is_planned(service);
   };
+  details.stopping_without_lease = [this] {
+    std::set<std::string> names;
+    for (const auto& version : services->versions().retiring())
+      if (!version->settings().exclusive) names.insert(version->name());
+    return names;
+  };
   details.timeout_ms = [this](const MethodEntry& method) { return runner->timeout_of(method) / 1'000'000; };
   own_catalogue.emplace(
       methods, loop, log, std::move(details), [this] { return cluster->catalogue()->nodes().size(); },
