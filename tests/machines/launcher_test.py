@@ -8,10 +8,11 @@ from testbed.systemd.own_account import DATA, SOCKET, check_notes, write_notes
 DEPLOY = "p2p_admin deploy /root/notes --role coordinator --healthy-for 1s 2>&1"
 PURGE = "/usr/lib/p2p_admin/p2p_launch purge 8001 notes"
 UNITS = "systemctl list-units --plain --no-legend 'p2p-admin-service-*'"
-ASK = """python3 -c 'import socket, sys
+ASK = """python3 -c 'import contextlib, socket, sys
 connection = socket.socket(socket.AF_UNIX)
 connection.connect("/run/p2p-admin-launch.sock")
-connection.sendall(sys.stdin.buffer.read())
+with contextlib.suppress(BrokenPipeError):  # the launcher refuses a stranger without waiting for the request
+    connection.sendall(sys.stdin.buffer.read())
 print(connection.makefile().readline())'"""
 
 
