@@ -48,6 +48,9 @@ class Failover(FailoverCase):
         hidden = permit.rename(permit.with_name("hidden"))
         self.assertIn("upgrade finish", self.deploy(*options, status=1))
         hidden.rename(permit)
+        # A coordinator tells the writer that it permits format 5 only a moment after it has joined.
+        until(lambda: self.hub.ran("deploy", self.net.folder / "solo", "--copies", "1", *options, "--dry-run").returncode == 0,
+              self.logs)
         printed = self.deploy(*options)
         self.assertIn("5 s without a writer", printed)
         self.assertIn("failover: 10s", printed)
