@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(p2p_admin VERSION 1.5.0 LANGUAGES CXX)
+project(p2p_admin VERSION 2.0.0 LANGUAGES CXX)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   message(FATAL_ERROR "g++ before 13 destroys some temporaries of a co_await expression twice; "
                       "use clang++-19 (cmake --preset release, or -DCMAKE_CXX_COMPILER=clang++-19)")

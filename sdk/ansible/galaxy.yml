@@ -1,6 +1,6 @@
 namespace: p2p_admin
 name: cluster
-version: 1.5.0
+version: 2.0.0
 description: Runs playbooks through a p2p_admin cluster, and uses its machines as the inventory
 readme: README.md
 authors:

@@ -141,7 +141,7 @@ class OneNode(NodeCase):
         self.assertEqual(health["status"], "healthy")
         self.assertEqual(health["node_id"], self.node.id)
         self.assertEqual(health["role"], "coordinator")
-        self.assertEqual((health["active_nodes"], health["state"], health["version"]), (1, "ready", "1.5.0"))
+        self.assertEqual((health["active_nodes"], health["state"], health["version"]), (1, "ready", "2.0.0"))
         self.assertRegex(health["timestamp"], r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$")
         self.assertGreater(health["uptime_seconds"], 0)
 

@@ -35,7 +35,7 @@ else:
         from .async_cluster import AsyncCluster
         return AsyncCluster
 
-__version__ = "1.5.0"
+__version__ = "2.0.0"
 __all__ = [
     "AsyncCluster", "CallResult", "Channel", "Cluster", "ClusterWarning", "Command", "ConfigError", "Configure", "Conflict",
     "ConnectionLost", "CopiedEntry", "CopyResult", "DataTransfer", "DeployedNode", "Deployment", "Facts", "FinishUpgrade",

@@ -27,7 +27,7 @@ from .proxy import MethodCaller, NodeAnswer, ServiceMethodProxy, SimpleLocalProx
 from .rpc_error import Errc, RpcError
 from .status import ServiceStatus
 
-__version__ = "1.5.0"
+__version__ = "2.0.0"
 __all__ = [
     "BaseService",
     "Caller",

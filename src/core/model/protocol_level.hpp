@@ -6,7 +6,7 @@
 
 namespace p2p {
 
-inline constexpr int protocol_level = 17;  ///< of this build
+inline constexpr int protocol_level = 18;  ///< of this build
 
 // Releases 1.0.0 and 1.1.0 announce no level, which counts as 1.
 
@@ -73,6 +73,9 @@ inline constexpr int rollback_batch_level = 17;      ///< `batch` and `max_failu
 inline constexpr int unhealthy_restarts_level = 17;  ///< restart.if_unhealthy_for
 inline constexpr int owners_level = 17;              ///< the rules `own:` and `review`
 inline constexpr int var_move_level = 17;            ///< `move` and `from` of POST /vars
+
+// Release 2.0.0
+inline constexpr int safe_defaults_level = 18;  ///< all that this release adds
 
 /// The level of the node with this row of /cluster/nodes. Nodes that announce none have level 1.
 [[nodiscard]] inline std::int64_t protocol_level_of(const Value& row) {

@@ -5,7 +5,7 @@
 
 namespace p2p {
 
-inline constexpr std::string_view product_version = "1.5.0";
+inline constexpr std::string_view product_version = "2.0.0";
 
 /// The commit from which this program was built, or an empty string if the build does not know it.
 [[nodiscard]] std::string_view product_commit() noexcept;

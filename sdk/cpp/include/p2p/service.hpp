@@ -61,7 +61,7 @@
 #include <p2p/waiting.hpp>
 
 #define P2P_ABI 2
-#define P2P_SDK_VERSION "1.5.0"
+#define P2P_SDK_VERSION "2.0.0"
 
 namespace p2p {
 

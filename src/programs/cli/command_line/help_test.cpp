@@ -26,7 +26,7 @@ std::size_t longest_line(std::string_view text) {
 }
 
 TEST(Help, of_the_program_is_the_golden_text) {
-  ASSERT_EQ(product_version, "1.5.0") << "the golden text names it";
+  ASSERT_EQ(product_version, "2.0.0") << "the golden text names it";
   test::expect_golden("help.txt", top_help());
   EXPECT_LE(longest_line(top_help()), 100U);
 }

@@ -57,13 +57,13 @@ TEST(ProgramOutput, reports_an_output_that_cannot_be_written) {
 
 TEST(ProgramOutput, prints_its_version_in_three_formats) {
   const std::string commit(product_commit()), build(product_build());
-  std::string line = "p2p_admin 1.5.0" + (commit.empty() ? "" : " (commit " + commit + ')');
+  std::string line = "p2p_admin 2.0.0" + (commit.empty() ? "" : " (commit " + commit + ')');
   if (!build.empty()) line += " (" + build + " build; ./run build makes the faster release)";
   for (const char* word : {"version", "--version"}) EXPECT_EQ(run({word}).out, line + '\n') << word;
   std::string member = commit.empty() ? "" : R"(,"commit":")" + commit + '"';
   if (!build.empty()) member += R"(,"build":")" + build + '"';
   EXPECT_EQ(run({"version", "-o", "json"}).out,
-            R"({"name":"p2p_admin","version":"1.5.0","api":1)" + member + "}\n");
+            R"({"name":"p2p_admin","version":"2.0.0","api":1)" + member + "}\n");
 }
 
 TEST(ProgramOutput, prints_its_help_for_every_spelling_of_the_request) {
@@ -97,7 +97,7 @@ TEST(ProgramOutput, prints_a_usage_error_as_a_document_if_json_is_requested) {
 
 TEST(ProgramOutput, reads_the_format_from_the_environment_and_refuses_an_invalid_one) {
   EXPECT_TRUE(run({"version"}, {.output = "json"}).out.starts_with('{'));
-  EXPECT_TRUE(run({"version", "-o", "table"}, {.output = "json"}).out.starts_with("p2p_admin 1.5.0"));
+  EXPECT_TRUE(run({"version", "-o", "table"}, {.output = "json"}).out.starts_with("p2p_admin 2.0.0"));
   const Ran ran = run({"version"}, {.output = "xml"});
   EXPECT_EQ(ran.code, 2);
   EXPECT_EQ(ran.err,

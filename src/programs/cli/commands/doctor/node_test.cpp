@@ -19,9 +19,9 @@ TEST_F(DoctorTest, a_node_of_another_version_is_a_warning) {
   report_health(health(std::string(product_version), ""), "127.0.0.1:8001", report);
   report_health(health("0.9.0", ""), "127.0.0.1:8001", report);
   EXPECT_TRUE(
-      output().starts_with("ok node: coordinator-8001 at 127.0.0.1:8001 is healthy, version 1.5.0\n"
+      output().starts_with("ok node: coordinator-8001 at 127.0.0.1:8001 is healthy, version 2.0.0\n"
                            "warn node: coordinator-8001 at 127.0.0.1:8001 is healthy, version 0.9.0; this "
-                           "program has version 1.5.0 -> "))
+                           "program has version 2.0.0 -> "))
       << output();
 }
 

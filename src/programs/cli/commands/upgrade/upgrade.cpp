@@ -258,7 +258,7 @@ Command upgrade_command() {
                      .value_kind = ValueKind::file}},
       .options = std::move(options),
       .option_sets = fleet_change_options,
-      .examples = {"p2p_admin upgrade p2p-admin_1.5.0_amd64.deb --batch 10%",
+      .examples = {"p2p_admin upgrade p2p-admin_2.0.0_amd64.deb --batch 10%",
                    "p2p_admin upgrade p2p-admin*.deb --role worker --dry-run"},
       .subcommands = {watch, rollback, finish},
       .description =
