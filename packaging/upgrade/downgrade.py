@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import glob
 import json
 import re
 from collections.abc import Iterator
@@ -85,7 +86,7 @@ class Downgrade:
     def obstacles(self) -> list[str]:
         """Why the earlier release cannot take over. An attempt would be undone, but only after an outage."""
         return [*self._newer_format(), *self._refused_settings(), *self._refused_services(running=True),
-                *self._silenced_receivers()]
+                *self._lost_accounts(), *self._silenced_receivers()]
 
     def losses(self) -> list[str]:
         found = list(self._refused_services(running=False))
@@ -130,6 +131,20 @@ class Downgrade:
                 yield f"{self.version} cannot run the program {folder.name}; remove that service, or move it to another machine"
             elif keys := self._unknown(used, SERVICE_SETTINGS):
                 yield f"{self.version} would not start the service {folder.name}; remove {_listed(keys)} from its service.toml"
+
+    def _lost_accounts(self) -> Iterator[str]:
+        """Release 1.5.0 gives an account only to a service that asks for one and has the name of its folder."""
+        if not self._is_before((2, 0)):
+            return
+        for folder in sorted(self.services):
+            used = _service_settings(_text(folder / "service.toml"))
+            records = [_text(path).splitlines() for path in self.state.glob(f"nodes/*/accounts/{glob.escape(folder.name)}")]
+            if any(name not in ("", folder.name) for lines in records for name in lines[1:2]):
+                yield (f"{self.version} would not start the service {folder.name}, which has its own account and another name "
+                       'than its folder; deploy it with `isolation = "process"`')
+            elif records and not used & {"isolation", "program"}:
+                yield (f"{self.version} would run the service {folder.name} under the node's account, without its data; "
+                       'deploy it with `isolation = "auto"`')
 
     def _silenced_receivers(self) -> Iterator[str]:
         if self._is_before((1, 3)) or not self._is_before((1, 4)):

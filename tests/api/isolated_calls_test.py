@@ -87,10 +87,9 @@ class IsolatedCalls(NodeCase):
             replace(self.node.folders.services / "moving/service.toml", settings)
             self.node.wait_call("moving/ask", ask("plain/role"), role)
 
-    def test_it_cannot_take_another_name(self):
+    def test_it_has_the_same_cap_under_another_name_than_its_folder(self):
         self.node.folders.put("other", relaying(AUTO) | {"main.py": CODE + '    SERVICE_NAME = "billing"\n'})
-        self.node.wait_service("other", lambda entry: "must have the name of its folder" in str(entry))
-        self.assertEqual(self.node.rpc("billing/role").status, 404)
+        self.node.wait_call("billing/ask", ask("plain/role"), "operator")
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can become somebody else")
     def test_local_trust_gives_another_account_nothing(self):

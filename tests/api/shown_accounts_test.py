@@ -2,7 +2,6 @@
 
 import json
 import pathlib
-import re
 import unittest
 
 from testbed.local.node import Folders, Node, main, run_program
@@ -56,7 +55,6 @@ class WithoutLauncher(unittest.TestCase):
         pid = web.rpc("shop/pid").json["result"]
         self.assertRegex(pathlib.Path(f"/proc/{pid}/limits").read_text(), "Max open files +99 ")
 
-        until(lambda: "\nsharing the node's account: shop\n" in self.said("services", *at), "the list names it")
         self.assertNotIn("account and limits", self.said("services", "system", *at))
         self.assertNotIn("controller", self.said("status", *at))
         _, report, _ = run_program(self.folders, "doctor", "--coord", f"127.0.0.1:{web.port}", "-o", "json",
@@ -64,14 +62,13 @@ class WithoutLauncher(unittest.TestCase):
         line, = (line for line in json.loads(report)["checks"] if line["check"] == "accounts")
         self.assertEqual((line["level"], line["text"]), ("ok", "sharing the node's account, and able to read its keys: shop"))
 
-    def test_a_new_service_offers_an_account_and_passes_lint_with_it(self):
+    def test_lint_warns_of_settings_that_an_installed_node_refuses(self):
         self.said("new", "service", "shop", "--lang", "python", "--dir", str(self.folders.services))
         settings = self.folders.services / "shop/service.toml"
-        offered, count = re.subn(r'(?m)^# (isolation = "auto")', r"\1", settings.read_text())
-        self.assertEqual(count, 1)
-        for text in offered, 'isolation = "account"\nlimits.tasks = 50':
+        for text, is_refused in (("limits.tasks = 50", False), ('role = "admin"', True),
+                                 ('role = "admin"\nisolation = "process"', False)):
             settings.write_text(text)
-            self.said("lint", str(settings.parent))
+            self.assertEqual("an installed node would refuse" in self.said("lint", str(settings.parent)), is_refused, text)
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ import json
 import re
 import unittest
 
+from testbed.systemd.accounts import SHARED
 from testbed.systemd.images import ROOT
 from testbed.systemd.machines import MachinesTest
 
@@ -35,9 +36,9 @@ class Guide(MachinesTest):
     def test_a_service_moves_to_its_account_and_back_with_its_data(self):
         ctl, = self.cluster(workers=0, allow_root=False)
 
-        def deploy(settings):
+        def deploy(settings, code=0):
             ctl.put("/root/shop/service.toml", settings)
-            return ctl.run("p2p_admin deploy /root/shop --healthy-for 0s --yes").err
+            return ctl.run("p2p_admin deploy /root/shop --healthy-for 0s --yes 2>&1", code=code).out
 
         def visit():
             return json.loads(ctl.run("p2p_admin call shop.visit -o json").out)
@@ -45,11 +46,14 @@ class Guide(MachinesTest):
         ctl.run("mkdir /root/shop && systemctl disable --now p2p-admin-launch.socket")
         ctl.put("/root/shop/main.py", SHOP)
         enable = block("sudo systemctl enable").strip()
-        self.assertIn(enable, ctl.run("p2p_admin doctor").out)
-        self.assertIn(enable, deploy('isolation = "auto"'))
+        self.assertIn(enable, ctl.run("p2p_admin doctor", code=None).out)
+        self.assertIn(enable, deploy("", code=7))
+        self.assertFalse(ctl.succeeds("p2p_admin call shop.visit"))
+        deploy(SHARED)
         self.assertEqual(visit(), ["p2p_admin", 1])
 
-        ctl.run(f"{enable} && p2p_admin service reload shop")
+        ctl.run(enable)
+        deploy("")
         account, visits = visit()
         self.assertEqual(visits, 2)
         shown = ctl.run("p2p_admin services shop").out
@@ -59,16 +63,13 @@ class Guide(MachinesTest):
         self.assertIn(f"enforced by {'the kernel' if has_controller else 'polling'}: memory_mib = 512", shown)
         self.assertEqual("(no memory controller)" in ctl.run("p2p_admin status --check").out, not has_controller)
         self.assertIn("with their own account: shop", ctl.run("p2p_admin doctor").out)
-        self.assertNotIn("sharing", ctl.run("p2p_admin services").out)
 
         self.assertFalse(ctl.succeeds("p2p_admin call shop.listen"))
         ctl.run("install -D -m 644 /dev/stdin /etc/systemd/system/p2p-admin-service-shop@.service.d/port.conf",
                 block("[Service]"))
         ctl.run("systemctl daemon-reload && p2p_admin service restart shop --yes && p2p_admin call shop.listen")
 
-        ctl.run("p2p_admin deploy rm shop --yes")
-        ctl.run("set -e\n" + block("chown"))
-        deploy("")
+        deploy(SHARED)
         self.assertEqual(visit(), ["p2p_admin", 3])
 
 

@@ -58,29 +58,54 @@ class Hosting(AccountCase):
                          ["lines", "link", "sparse", "one", "two", "stopped"])
         self.assertIn(own["data"] + ": left out", self.ctl.run("p2p_admin backup /root/backup.tar.gz").err)
 
+        self.call("notes.append", text="own")
         self.install("notes", SHARED, version=3)
-        self.reports("notes", "outdated copy")
-        self.assertEqual(self.call("notes.append", text="three"), 2)
-        self.ctl.run(f"rm {RECORDS}/notes && p2p_admin service reload notes")
         self.assertEqual(self.runs("notes", 3)["data"], old["data"])
+        self.assertEqual(self.shell("notes", "cd $DATA && echo shared >>lines && tail -n 2 lines").split(), ["own", "shared"])
         self.install("notes", version=4)
-        self.reports("notes", "both folders contain data")
-        self.assertIn("three", self.ctl.read(f"{own['data']}/lines"))
+        self.assertEqual(self.runs("notes", 4)["data"], own["data"])
+        self.assertEqual(self.shell("notes", "tail -n 2 $DATA/lines").split(), ["own", "shared"])
 
-    def test_auto_waits_for_the_launcher_instead_of_falling_back(self):
+        self.ctl.run(f"rm {RECORDS}/notes")
+        self.install("notes", version=5)
+        self.reports("notes", "both folders contain data")
+        self.assertIn("shared", self.ctl.read(f"{own['data']}/lines"))
+
+    def test_a_service_waits_for_the_launcher_instead_of_falling_back(self):
         self.install("known", AUTO)
         known = self.runs("known", 1)
         self.addCleanup(self.ctl.run, f"systemctl enable --now {LAUNCHER}")
-        self.ctl.run(f"systemctl stop {LAUNCHER}")
-        self.install("fresh", AUTO)
-        self.reports("fresh", "the launcher is not running")
-        self.assertFalse(self.ctl.succeeds("p2p_admin call fresh.about"))
-        self.ctl.run(f"systemctl disable {LAUNCHER} && systemctl restart {NODE}")
-        self.assertEqual(self.runs("fresh", 1)["account"], "p2p_admin")
+        self.ctl.run(f"systemctl disable --now {LAUNCHER} && systemctl restart {NODE}")
+        for name, settings in ("fresh", ACCOUNT), ("automatic", AUTO):
+            self.install(name, settings)
+            self.reports(name, f"systemctl enable --now {LAUNCHER}")
+            self.assertFalse(self.ctl.succeeds(f"p2p_admin call {name}.about"))
         self.reports("known", "has its own account on this node")
-        self.ctl.run(f"systemctl enable --now {LAUNCHER} && p2p_admin service reload fresh")
+        self.ctl.run(f"systemctl enable --now {LAUNCHER}")
         self.assertEqual(self.runs("known", 1)["uid"], known["uid"])
-        self.assertRegex(self.call("fresh.about")["account"], "^p2ps-")
+        for name in "fresh", "automatic":
+            self.assertRegex(self.runs(name, 1)["account"], "^p2ps-")
+
+    def test_a_service_keeps_its_data_and_its_first_name_which_differs_from_its_folder(self):
+        def named(name, version):
+            return {"main.py": PROBE.replace("VERSION = 1", f"VERSION = {version}") + f'\n    SERVICE_NAME = "{name}"\n'}
+        self.install("books_v2", SHARED, named("books", 1))
+        self.runs("books", 1)
+        self.call("books.append", text="one")
+        self.install("books_v2", files=named("books", 2))
+        self.assertRegex(self.runs("books", 2)["account"], "^p2ps-")
+        self.assertEqual(self.shell("books", "cat $DATA/lines"), "one\n")
+        self.ctl.run(f"systemctl stop {NODE}")
+        self.install("books_v2", files=named("billing", 3))
+        self.ctl.run(f"systemctl start {NODE}")
+        self.reports("books_v2", "its account belongs to the service books")
+        self.assertFalse(self.ctl.succeeds("p2p_admin call billing.about"))
+
+    def test_the_admin_role_is_refused_without_the_nodes_account(self):
+        self.install("boss", 'role = "admin"\n')
+        self.reports("boss", "would let the service run commands as the node")
+        self.install("boss", SHARED + 'role = "admin"\n')
+        self.assertEqual(self.runs("boss", 1)["account"], "p2p_admin")
 
     def test_a_changed_file_reaches_the_service_and_a_rejected_version_does_not(self):
         settings = ACCOUNT + 'reload = "stop-first"\n'

@@ -13,17 +13,17 @@ class Recovery(AccountCase):
         cls.ctl, = cls.shared().add("ctl")
         cls.ctl.run("p2p_admin setup coordinator")
 
-    def test_a_rollback_that_the_node_refuses_is_no_success(self):
+    def test_a_rollback_to_the_nodes_account_brings_back_what_was_written_meanwhile(self):
         self.deploy("notes", SHARED)
         self.call("notes.append", text="one")
         self.write("notes", version=2)
         self.ctl.run("p2p_admin deploy /root/notes --yes --healthy-for 5m --detach")
         wait_for("the new version", lambda: self.call("notes.about")["version"] == 2)
-        refused = self.ctl.run("p2p_admin deploy rollback notes --yes", code=7)
-        self.assertIn("not rolled back on 1 node: coordinator-8001", refused.out)
         self.assertEqual(self.call("notes.append", text="two"), 2)
+        self.ctl.run("p2p_admin deploy rollback notes --yes")
+        self.assertEqual(self.call("notes.append", text="three"), 1)
         self.assertEqual(self.deploy("notes", version=3)["version"], 3)
-        self.assertEqual(self.shell("notes", "cat $DATA/lines"), "one\ntwo\n")
+        self.assertEqual(self.shell("notes", "cat $DATA/lines"), "one\ntwo\nthree\n")
 
     def test_restore_names_the_data_that_root_must_copy_back(self):
         data = self.deploy("shop")["data"]

@@ -24,6 +24,7 @@ class Run : public p2p::BaseService {
 };
 EXPORT_SERVICE(Run)
 """
+IN_PROCESS = 'isolation = "in_process"\n'
 OPENS_THE_KEY = '#if !__has_include("/var/lib/p2p_admin/tls/ca.key")\n#error no key\n#endif\n'
 JAVASCRIPT = """module.exports = class Run {
   static SERVICE_NAME = 'script';
@@ -71,11 +72,13 @@ class Services(AccountCase, ExecutableFiles):
 
     def test_a_cpp_service_is_compiled_and_runs_under_its_account(self):
         curious = {"main.py": None, "main.cpp": OPENS_THE_KEY + CPP}
-        self.deploy("native", SHARED, curious)
+        self.deploy("native", IN_PROCESS, curious)
         with self.assertRaisesRegex(AssertionError, "ca.key': Permission denied"):
             self.deploy("native", ACCOUNT, curious)
         about = self.deploy("native", ACCOUNT, curious | {"main.cpp": CPP})
         self.assertEqual(self.ctl.read(f"{about['data']}/lines").split(), ["p2p_admin", about["account"]])
+        inside = self.deploy("native", IN_PROCESS, curious)
+        self.assertEqual(self.ctl.read(f"{inside['data']}/lines").split(), ["p2p_admin", about["account"], "p2p_admin"])
 
     def test_a_node_js_service_answers_and_calls(self):
         host = (images.ROOT / "services/examples/node_clock/host.js").read_text()

@@ -130,18 +130,19 @@ class Owners(MachinesTest):
 
         self.own("api")
         self.ctl.put("/home/eve/api/main.py", PYTHON)
-        for settings, reason in (("", "node's account"), ('isolation = "process"', "node's account"),
+        for settings, reason in (("", 'role = "viewer"'), ('isolation = "process"', "node's account"),
                                  ('isolation = "auto"', 'role = "viewer"')):
             self.ctl.put("/home/eve/api/service.toml", settings + "\n")
             self.refused(f"deploy api --node web-1 {QUICKLY}", reason)
         self.assertFalse(self.web.succeeds(f"test -e {SERVICES}/api"))
-        self.ctl.put("/home/eve/api/service.toml", 'isolation = "auto"\nrole = "viewer"\n')
+        self.ctl.put("/home/eve/api/service.toml", 'role = "viewer"\n')
         self.eve(f"deploy api --node web-1 {QUICKLY}")
+        self.assertRegex(self.eve("run --in api --raw -- id -un").out, "^p2ps-")
 
     def test_a_service_under_the_nodes_account_takes_no_command_data_or_value_from_its_owner(self):
         self.own("legacy")
         self.ctl.put("/root/legacy/main.py", PYTHON)
-        self.ctl.put("/root/legacy/service.toml", 'vars = { tool = "TOOL" }\n')
+        self.ctl.put("/root/legacy/service.toml", 'isolation = "process"\nvars = { tool = "TOOL" }\n')
         self.ctl.run("p2p_admin var set TOOL=safe --for legacy --node web-1 --force")
         self.ctl.run(f"p2p_admin deploy /root/legacy --node web-1 {QUICKLY}")
         self.refused("run --in legacy -- id", "own account")

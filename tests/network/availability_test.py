@@ -113,7 +113,6 @@ class Availability(NetworkCase):
         self.ctl.run("resume", "web1")
         self.deploy("solo", "--copies", "1", "--node", "web1", settings="exclusive = true")
         self.assertIn("solo: is exclusive, and stops", self.said("reboot", "--node", "ctl", "--dry-run"))
-        self.assertIn("can read the key of the cluster's CA", self.deploy("near", "--copies", "1", "--node", "ctl"))
 
     def test_a_copy_whose_label_has_gone_does_not_count_and_a_moved_canary_is_reported(self):
         self.ctl.run("label", "web1", "web2", "env=prod")

@@ -25,7 +25,7 @@ class Downgrades(unittest.TestCase):
     def machine(self, version, files, runs=True):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name, text in files.items():
-            (folder / name).parent.mkdir(exist_ok=True)
+            (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_text(text)
         return Downgrade(version, "known=4\n", folder, folder, {folder: runs})
 
@@ -55,6 +55,15 @@ class Downgrades(unittest.TestCase):
                                 ("# isolation = 'auto'\nisolation = 'process'", 0)):
             self.assertEqual(len(self.machine("1.3.0", {"service.toml": text}).obstacles()), obstacles, text)
             self.assertEqual(self.machine("1.4.0", {"service.toml": text}).obstacles(), [])
+
+    def test_an_account_that_release_1_5_would_not_give_forbids_the_rollback(self):
+        for settings, name, advice in (("", "shop", '"auto"'), ("isolation = 'auto'", "shop", None), ("[program]", "", None),
+                                       ("isolation = 'auto'", "store", '"process"'), ("", None, None)):
+            record = {} if name is None else {"nodes/8001/accounts/shop": f"/var/lib/p2p_admin-services/shop@8001\n{name}\n"}
+            state = self.machine("1.5.0", {"shop/service.toml": settings, **record}).state
+            obstacles = Downgrade("1.5.0", "# runs programs\n", state, state, {state / "shop": True}).obstacles()
+            self.assertEqual([advice in text for text in obstacles], [True] if advice else [], (settings, name))
+            self.assertEqual(Downgrade("2.0.0", "# runs programs\n", state, state, {state / "shop": True}).obstacles(), [])
 
     def test_a_typed_variable_forbids_the_rollback_and_a_running_reload_is_named(self):
         for text, obstacles in (("vars = { a = { name = 'A', type = 'boolean' } }", 1), ("vars.type = 'TYPE'", 0),

@@ -41,3 +41,11 @@ p2p_release_tests(1.1.0 63b619eb)
 p2p_release_tests(1.2.0 3f21bbce)
 p2p_release_tests(1.3.0 51357e35 OldWorker OldWriter Receivers IsolatedCalls Stores Failover ServiceActions Teams Apply)
 p2p_release_tests(1.4.0 8b988101 Applications Title Owners)
+
+# On machines with systemd, so it needs the package of that release.
+set(folder ${PROJECT_SOURCE_DIR}/build/releases/3ff90f7d)
+add_test(NAME releases.1.5.0.build COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_release.sh 3ff90f7d ${folder} 1.5.0)
+set_tests_properties(releases.1.5.0.build PROPERTIES LABELS releases FIXTURES_SETUP release_1.5.0 RUN_SERIAL TRUE TIMEOUT 3600)
+add_test(NAME releases.1.5.0.Installed COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py)
+set_tests_properties(releases.1.5.0.Installed PROPERTIES LABELS releases FIXTURES_REQUIRED release_1.5.0 TIMEOUT 1800
+  ENVIRONMENT "P2P_TREE=${PROJECT_BINARY_DIR};P2P_OLD_PACKAGES=${folder}/build/quick/packages")

@@ -229,11 +229,11 @@ constexpr std::array keys = std::to_array<ConfigKey>({
                            "try a failed service again every 30 s, even after its restart.max_failures; "
                            "`setup` turns it on for a new machine")),
     with_effect(boolean<AT(require_account)>("services.require_account"),
-                "refuse every service, except `system`, that would run under the node's account"),
-    with_effect(
-        boolean<AT(allow_shared_account)>("services.allow_shared_account"),
-        "on a node without the launcher, run services that ask for their own account under the node's, "
-        "where they can read its keys"),
+                "refuse services that ask for the node's account with `isolation`"),
+    with_effect(boolean<AT(allow_shared_account)>("services.allow_shared_account"),
+                "on a node outside the package's unit that has no launcher, run services that ask for their "
+                "own account under the node's, "
+                "where they can read its keys"),
     with_effect(text<AT(compiler)>("services.compiler", &is_named_path, "a program"),
                 "the compiler for C++ services; must be compatible with the compiler that built p2p_admin, "
                 "or services fail to load"),

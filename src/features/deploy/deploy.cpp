@@ -128,6 +128,8 @@ void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeep
 ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, const std::string& name) {
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   loaded.is_node_stopping = node.is_stopping;
+  loaded.inherits_account = node.loader.shares_inherited_account(name);
+  loaded.is_renewing = node.loader.is_renewing(name);
   loaded.has_data = data.sight(name).has_files;
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return loaded;
@@ -255,7 +257,8 @@ class DeployFeature final : public Feature {
                  .load = std::bind_front(&load_deployed, std::ref(node)),
                  .expect_change = [&node](const std::string& name) { node.loader.expect_change(name); },
                  .check_health = std::bind_front(&check_service_health, std::ref(node)),
-                 .kill_since = std::bind_front(&LiveVersions::kill_since, &node.services.versions())}),
+                 .kill_since = std::bind_front(&LiveVersions::kill_since, &node.services.versions()),
+                 .follow_renewal = std::bind_front(&ServiceLoader::follow_renewal, &node.loader)}),
         running_packages_(node, keeper_),
         replicas_(node, store, versions_.fetches()),
         table_(node),

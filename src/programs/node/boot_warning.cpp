@@ -36,8 +36,7 @@ std::string boot_warning(const std::string& unit) {
 class BootWarning final : public Feature {
  public:
   explicit BootWarning(const std::string& role)
-      : unit_("p2p-admin@" + role),
-        is_packaged_(read_text("/proc/self/cgroup").contains('/' + unit_ + ".service")) {}
+      : unit_("p2p-admin@" + role), is_packaged_(runs_in_packaged_unit(role)) {}
 
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     const std::string text = is_packaged_ ? boot_warning(unit_) : "";
@@ -51,6 +50,10 @@ class BootWarning final : public Feature {
 };
 
 }  // namespace
+
+bool runs_in_packaged_unit(const std::string& role) {
+  return read_text("/proc/self/cgroup").contains("/p2p-admin@" + role + ".service");
+}
 
 Installed install_boot_warning(NodeContext& node) { return std::make_unique<BootWarning>(node.facts.role); }
 

@@ -5,6 +5,9 @@
 
 namespace p2p {
 
+/// Whether this process belongs to p2p-admin@ROLE.service.
+[[nodiscard]] bool runs_in_packaged_unit(const std::string& role);
+
 [[nodiscard]] Installed install_boot_warning(NodeContext& node);
 
 }  // namespace p2p

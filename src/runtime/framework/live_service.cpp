@@ -153,7 +153,10 @@ void LiveService::run_initialize() {
                 "initialize() did not return within " + fmt::format("{:.4g} s", seconds(times_.start)));
   });
   BaseService& object = instance_->object();
-  task_->start(detail::run_body([&object] { return object.initialize(); }), [this](std::exception_ptr error) {
+  Task<> start = detail::run_body([&object] { return object.initialize(); });
+  if (const auto around = std::exchange(instance_->around_initialize, nullptr))
+    start = around(runtime_, std::move(start));
+  task_->start(std::move(start), [this](std::exception_ptr error) {
     starting_ = false;
     if (leaked_) return;
     stop_time_limit();

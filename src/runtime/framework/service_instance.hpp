@@ -115,8 +115,6 @@ class ServiceInstance {
   /// `seen` gets "new connections from 10.0.0.5" if it gets new work in that time, other than its checks.
   using TrafficSeen = std::move_only_function<void(const std::string& traffic)>;
   virtual void watch_traffic(std::chrono::milliseconds /*time*/, TrafficSeen seen) { (void)seen; }
-  /// Whether no other version may run while this one starts, whatever its port.
-  [[nodiscard]] virtual bool starts_alone() const { return false; }
   /// If so, a stopping node calls `detach` instead of cleanup(), and `unload` then leaves the process running.
   [[nodiscard]] virtual bool outlives_node() const { return false; }
   virtual void detach() {}
@@ -139,6 +137,12 @@ class ServiceInstance {
   /// Destroys the object and unloads its code as far as nothing can use it any more. Call it again to learn
   /// whether threads that it has started have ended meanwhile.
   virtual CodeLeft unload() = 0;
+
+  /// Optional work before and after its first start, which must await the task that it is given. It copies data from
+  /// another account, so no other version of a program may run meanwhile, whatever its port.
+  std::function<Task<>(detail::Runtime&, Task<>)> around_initialize;
+  /// Only its account differs from the running version, so that one can start again from the folder.
+  bool has_same_code = false;
 };
 
 }  // namespace p2p

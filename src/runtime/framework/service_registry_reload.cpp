@@ -294,8 +294,9 @@ void ServiceRegistry::try_start_waiting() {
 void ServiceRegistry::start_program(Slot& at) {
   LiveService& next = *at.candidate;
   if (listings_.prepare_endpoints && reads_endpoints(&next)) listings_.prepare_endpoints();
-  const bool may_overlap = next.settings().reload == ReloadMode::overlap && !next.instance().starts_alone() &&
-                           !runs_alone(at.candidate) && !runs_alone(at.running);
+  const bool may_overlap = next.settings().reload == ReloadMode::overlap &&
+                           !next.instance().around_initialize && !runs_alone(at.candidate) &&
+                           !runs_alone(at.running);
   if (may_overlap) return start(at, Activity::starting);
   at.activity = Activity::pausing;
   at.step = "stop the previous version";
@@ -349,6 +350,7 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
   const bool is_replaced = at.queued != nullptr && at.candidate->program() != nullptr &&
                            at.candidate->interruption() == Stop::cancelled;
   const bool cancelled = at.order != Order::run || is_stopping_ || is_replaced;
+  const bool has_same_code = at.candidate->instance().has_same_code;
   end_start(at, failure);
   if (!failure && !cancelled) {
     switch_to_candidate(at, rolled_back);
@@ -360,7 +362,7 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
   else
     versions_.retire(std::move(at.candidate), !failure, {});
   pause_.resume_calls(at);
-  if (!cancelled && at.halted != nullptr && at.halted->instance().has_loaded_code())
+  if (!cancelled && at.halted != nullptr && (has_same_code || at.halted->instance().has_loaded_code()))
     return roll_back(at, *std::move(failure));
   if (at.halted != nullptr) versions_.retire(std::move(at.halted), false, {});
   if (failure && !is_replaced) on_start_failed(at, *std::move(failure), rolled_back);

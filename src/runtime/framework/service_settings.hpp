@@ -29,6 +29,7 @@ enum class ReloadMode {
 
 /// The account that a service asks for. hosting/accounts/account_choice.hpp decides which one it gets.
 enum class Isolation {
+  unstated,  ///< its own on a packaged node, and otherwise the node's
   shared,    ///< the node's
   account,   ///< its own
   automatic  ///< its own where the launcher exists, and otherwise the node's
@@ -61,9 +62,11 @@ struct ProcessSettings {
   std::string nodejs{};          ///< the interpreter of a service for the Node.js SDK; empty: it is none
   std::vector<std::string> env;  ///< names of variables that are passed on from the node's environment
   Limits limits;
-  Isolation isolation = Isolation::shared;  ///< the others imply `own_process`
+  Isolation isolation = Isolation::unstated;  ///< `automatic` once such a service has got its own account
   std::optional<ProgramSettings> program{};
-  [[nodiscard]] bool asks_for_account() const noexcept { return isolation != Isolation::shared; }
+  [[nodiscard]] bool asks_for_account() const noexcept {
+    return isolation == Isolation::account || isolation == Isolation::automatic;
+  }
   [[nodiscard]] bool operator==(const ProcessSettings&) const = default;
 };
 

@@ -1,4 +1,4 @@
-// CallCap: limits the calls of a service with the isolation "account" or "auto", so that it cannot borrow the rights of
+// CallCap: limits the calls of a service that has or asks for its own account, so that it cannot borrow the rights of
 // its callers. It is applied where a call leaves the service's process, so it also holds for nodes of earlier releases.
 //
 // Threads: the home loop's.

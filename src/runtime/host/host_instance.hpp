@@ -82,8 +82,6 @@ class HostInstance final : public ServiceInstance {
   void watch_traffic(std::chrono::milliseconds time, TrafficSeen seen) override {
     if (program_ != nullptr) program_->watch_traffic(time, std::move(seen));
   }
-  /// Its data may be copied to its new account.
-  [[nodiscard]] bool starts_alone() const override { return object_->around_initialize != nullptr; }
   [[nodiscard]] Factory factory() const override;
   [[nodiscard]] bool outlives_node() const override { return host_ && host_->launch().record.forget; }
   void detach() override { host_->detach(); }

@@ -94,9 +94,7 @@ Task<Value> HostedService::request(const char* method, Value params) {
   co_return call.take_result();
 }
 
-Task<> HostedService::initialize() {
-  return around_initialize ? around_initialize(runtime(), initialize_process()) : initialize_process();
-}
+Task<> HostedService::initialize() { return initialize_process(); }
 
 Task<> HostedService::initialize_process() { (void)co_await greet(Value::object()); }
 

@@ -32,8 +32,6 @@ class HostedService : public BaseService {
   void take_over(Value state) override { state_ = std::move(state); }
 
   std::chrono::milliseconds stop_timeout{0};  ///< the time limit of cleanup()
-  /// Optional work before and after the start; it must await the task that it is given.
-  std::function<Task<>(detail::Runtime&, Task<>)> around_initialize;
 
  protected:
   [[nodiscard]] virtual Task<> initialize_process();

@@ -169,20 +169,12 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
                    "send protocol 1 in its hello message"});
   Result<DeclaredService> declared = parse_declared_service(params["service"]);
   if (!declared) return refuse(std::move(declared.error()));
-  if (launch_.is_isolated) {
-    // The name decides whose calls, store and events the process gets.
-    if (!declared->name.empty() && declared->name != launch_.folder)
-      return refuse(
-          {Errc::forbidden,
-           fmt::format("it calls itself {:.64}, but an isolated service must have the name of its "
-                       "folder, {}; rename the folder, so that the service keeps its data and store",
-                       declared->name, launch_.folder)});
-    cap_ = std::make_unique<CallCap>(launch_.folder, home_.node_id(), launch_.role, launch_.audit);
-  }
   loop_.cancel(std::exchange(timer_, 0));
   if (language.is_string()) language_ = language.as_string().substr(0, 64);
   if (declared->name.empty()) declared->name = launch_.folder;
   service_ = declared->name;
+  if (launch_.is_isolated)
+    cap_ = std::make_unique<CallCap>(service_, home_.node_id(), launch_.role, launch_.audit);
   LateCalls::Service service{service_, {}, launch_.role, launch_.promotes_late_calls};
   for (const MethodInfo& method : declared->methods) service.methods.insert(method.name);
   late_calls_ = std::make_unique<LateCalls>(std::move(service), home_.revocations(), launch_.audit, log_);

@@ -8,9 +8,11 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.hpp"
 #include "framework/service_registry.hpp"
+#include "hosting/accounts/inherited_accounts.hpp"
 #include "hosting/environments/kept_versions.hpp"
 
 namespace p2p {
@@ -49,6 +51,17 @@ class ServiceLoader {
   /// As in account_choice.hpp and owned_service.hpp.
   [[nodiscard]] virtual bool gives_accounts() const = 0;
   [[nodiscard]] virtual Result<void> require_own_account(const std::string& folder) = 0;
+
+  // As in inherited_accounts.hpp.
+  [[nodiscard]] virtual bool shares_inherited_account(const std::string& /*folder*/) const { return false; }
+  /// The folders for which that is true.
+  [[nodiscard]] virtual std::vector<std::string> inherited_services() const { return {}; }
+  /// Returns true if the service has to be loaded again, because its account changes.
+  [[nodiscard]] virtual bool follow_renewal(const std::string& /*folder*/, Renewal /*step*/,
+                                            const std::string& /*package*/) {
+    return false;
+  }
+  [[nodiscard]] virtual bool is_renewing(const std::string& /*folder*/) const { return false; }
 
   struct DataLook {
     bool has_files = false;

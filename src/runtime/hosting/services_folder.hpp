@@ -116,6 +116,11 @@ class ServicesFolder final : public ServiceLoader {
   [[nodiscard]] Result<void> require_own_account(const std::string& folder) override {
     return p2p::require_own_account(settings_.accounts, folder);
   }
+  [[nodiscard]] bool shares_inherited_account(const std::string& folder) const override;
+  [[nodiscard]] std::vector<std::string> inherited_services() const override;
+  [[nodiscard]] bool follow_renewal(const std::string& folder, Renewal step,
+                                    const std::string& package) override;
+  [[nodiscard]] bool is_renewing(const std::string& folder) const override;
   void look_for_data(const std::string& folder, DataDone done) override;
 
  private:
@@ -168,11 +173,12 @@ class ServicesFolder final : public ServiceLoader {
     std::string examined_stamp;    ///< stamp of the listing that was examined last
     std::string examined_package;  ///< FolderListing::package of those files
     std::string
-        examined_content;  ///< the content hash of the process that has them; empty until there is one
-    std::string code;      ///< digest of the code that was loaded last; empty after a failure
-    std::string content;   ///< digest of that code and its service.toml
-    std::string settings;  ///< digest of the service.toml that was applied last; "?": it had an error
-    std::string package;   ///< ServiceAccount::digest of that version
+        examined_content;       ///< the content hash of the process that has them; empty until there is one
+    std::string code;           ///< digest of the code that was loaded last; empty after a failure
+    std::string content;        ///< digest of that code and its service.toml
+    std::string settings;       ///< digest of the service.toml that was applied last; "?": it had an error
+    std::string package;        ///< ServiceAccount::digest of that version
+    bool is_inherited = false;  ///< as in AccountChoice, of the last version under the node's account
     std::set<std::string> used_folders;
     std::set<std::string> linked_folders;  ///< FolderListing::linked
     std::string shared_packages;  ///< digest of the files outside the folder from which its packages come
@@ -227,8 +233,9 @@ class ServicesFolder final : public ServiceLoader {
   [[nodiscard]] bool keeps_adopted(Folder& at, const ExaminationResult& result);
   [[nodiscard]] ProgramRecorder recorder_for(const std::string& name, const ExaminationResult& result) const;
   void await_launcher(const std::string& name);
-  void enter_account(const std::string& name, ExaminationResult& result, HostInstance& instance);
-  void leave_account(const std::string& name);
+  [[nodiscard]] HostingResult<void> enter_account(const std::string& folder, ExaminationResult& result,
+                                                  ServiceInstance& instance);
+  void leave_account(const std::string& folder, ExaminationResult& result, ServiceInstance& instance);
   void check_shared_packages(const Folder& at);
   void rescan_soon();
   void apply_settings(Folder& at, ExaminationResult& result);

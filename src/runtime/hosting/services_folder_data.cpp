@@ -3,7 +3,7 @@
 
 #include "base/threads/pool_job.hpp"
 #include "host/launcher_client.hpp"
-#include "hosting/accounts/account_data.hpp"
+#include "hosting/accounts/account_record.hpp"
 #include "hosting/services_folder.hpp"
 #include "launcher/data_folder.hpp"
 

@@ -8,7 +8,6 @@
 #include "base/files/read_text.hpp"
 #include "base/threads/pool_job.hpp"
 #include "framework/program_times.hpp"
-#include "hosting/accounts/account_data.hpp"
 #include "hosting/processes/pip_task.hpp"
 #include "hosting/services_folder.hpp"
 
@@ -165,7 +164,7 @@ HostInstance::Launcher ServicesFolder::launcher_for(const std::string& name, con
   if (result.environment)
     hold = settings_.hosts.environment_holds->add(
         {.service = name, .names = result.environment->names, .is_complete = true});
-  return [plain = std::move(plain), account, record, hold, why_shared = result.account.why_shared,
+  return [plain = std::move(plain), account, record, hold, why_shared = result.account.choice.why_shared,
           content = result.content, copy = deleted_on_pool(loop_, alive_, result.copy)] {
     HostLaunch launch = plain();
     launch.account = account;
@@ -186,6 +185,7 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
             waiting > 0 ? "; " + std::to_string(waiting) + " more waiting" : "");
   auto orders = launcher_for(name, result, std::move(fence));
   if (const auto copy = std::exchange(result.copy, nullptr)) log_left_out(log_, name, copy->left_out());
+  if (result.account.own) log_left_out(log_, name, result.account.own->left_out);
   const std::string content = result.content;
   return HostInstance::start({loop_, log_, registry_.home_runner()}, std::move(orders), content,
                              [this, name, job, result = std::move(result)](auto instance) mutable {
@@ -194,7 +194,6 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
                                const auto started = std::exchange(
                                    folder->starting, nullptr);  // keep it alive: this is its callback
                                folder->job = 0;
-                               if (instance) this->enter_account(name, result, **instance);
                                if (instance) return register_service(*folder, result, *std::move(instance));
                                folder->code.clear();
                                FailureReason reason = start_failure_reason(instance.error());
@@ -202,31 +201,6 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
                                registry_.report_start_failure(name, std::move(reason));
                                this->on_work_done(*folder);
                              });
-}
-
-void ServicesFolder::enter_account(const std::string& name, ExaminationResult& result,
-                                   HostInstance& instance) {
-  if (!result.account.own) return;
-  log_left_out(log_, name, result.account.own->left_out);
-  const AccountRecord record(settings_.accounts, name);
-  if (record.exists()) return;
-  const FirstStart start{loop_, log_, settings_.accounts, name};
-  // The old version must not write during or after the copy.
-  if (!result.settings.process.program &&  // see HostInstance::starts_alone
-      (has_data(record.old_data()) || result.settings.reload == ReloadMode::overlap))
-    result.settings.reload = ReloadMode::stop_first;
-  instance.object().around_initialize = std::bind_front(&start_first_time, start);
-}
-
-void ServicesFolder::leave_account(const std::string& name) {
-  const AccountRecord record(settings_.accounts, name);
-  if (!record.exists()) return;
-  log_.warn("Hosting",
-            "{}: no longer asks for its own account, so it gets the node's, and an empty data_dir; its data "
-            "stays in {}",
-            name, record.own_data());
-  if (const auto retired = record.retire(); !retired)
-    log_.error("Hosting", "{}: {}", name, retired.error().message());
 }
 
 }  // namespace p2p

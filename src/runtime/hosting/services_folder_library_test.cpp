@@ -170,7 +170,7 @@ TEST_F(ServicesFolderWithLibrary, a_folder_that_cannot_be_loaded_has_a_reason) {
   node.put("both/main.cpp", saying("x"));
   node.put("both/both.so", library);
   node.put("limited/limited.so", library);
-  node.put("limited/service.toml", "limits = { memory_mib = 100 }\n");
+  node.put("limited/service.toml", "isolation = 'in_process'\nlimits = { memory_mib = 100 }\n");
   node.start();
   ASSERT_TRUE(node.until_status("empty", "failed") && node.until_status("both", "failed") &&
               node.until_status("limited", "failed"));
@@ -183,8 +183,7 @@ TEST_F(ServicesFolderWithLibrary, a_folder_that_cannot_be_loaded_has_a_reason) {
       "service.toml");
   EXPECT_EQ(node.reason_of("limited"),
             "settings: the keys `limits`, `env`, `start` and `python` apply only to a service that runs in "
-            "its own process; add "
-            "`isolation = \"process\"` or remove them");
+            "its own process; remove them, or `isolation = \"in_process\"`");
 }
 
 TEST(ServicesFolder, a_library_that_is_no_service_has_a_reason) {

@@ -221,6 +221,8 @@ void ServicesFolder::on_no_program(Folder& at, bool exists) {
     registry_.remove(name);
     examine_dependents(name);
   }
+  if (!exists && settings_.accounts.inherited)
+    settings_.accounts.inherited->forget(name, InheritedAccounts::by_hand);
   if (exists || at.timer != 0 || at.listing != Listing::none) return;
   folders_.erase(name);
 }
@@ -285,7 +287,8 @@ void ServicesFolder::start_examination(const std::string& name, std::uint64_t jo
                              settings_.hosts.path(),
                              settings_.hosts.environments,
                              settings_.accounts,
-                             at->package};
+                             at->package,
+                             slot == nullptr ? std::string() : slot->service};
   run_on_pool(
       loop_, alive_, [order = std::move(request)] { return examine(order); },
       [this, name, job](ExaminationResult result) { on_prepared(name, job, std::move(result)); });
@@ -471,7 +474,13 @@ void ServicesFolder::note_loaded(Folder& at, const ExaminationResult& result) {
 
 void ServicesFolder::register_service(Folder& at, ExaminationResult& result,
                                       std::unique_ptr<ServiceInstance> instance) {
-  if (!result.account.own) leave_account(at.name);
+  if (!result.account.own) {
+    leave_account(at.name, result, *instance);
+    at.is_inherited = result.account.choice.is_inherited;
+  } else if (auto entered = enter_account(at.name, result, *instance); !entered) {
+    instance->unload();
+    return on_failure(at, std::move(entered.error()));
+  }
   note_loaded(at, result);
   registry_.offer(at.name, std::move(instance), std::move(result.settings));
   registry_.folder_reports().report_program(at.name, std::move(result.program));

@@ -8,7 +8,7 @@ from pathlib import Path
 from testbed.systemd.machines import HERE, MachinesTest, wait_for
 
 PROBE = (HERE / "account_probe.py").read_text()
-ACCOUNT, SHARED = 'isolation = "account"\n', ""
+ACCOUNT, SHARED = "", 'isolation = "process"\n'
 NODE = "p2p-admin@coordinator"
 # Saves its arguments, and starts the Python host with the two that the node has appended.
 START = """#!/bin/bash
@@ -51,7 +51,7 @@ class AccountCase(MachinesTest):
         self.write(name, settings, files, version)
         self.addCleanup(self.ctl.run, f"p2p_admin deploy rm {name} --yes", code=None)
         about = self.roll_out(name, options)
-        self.assertRegex(about["account"], "^p2ps-" if "isolation" in settings else "^p2p_admin$")
+        self.assertRegex(about["account"], "^p2p_admin$" if 'process"' in settings else "^p2ps-")
         return about
 
     @classmethod

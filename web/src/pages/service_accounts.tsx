@@ -12,14 +12,14 @@ const t = texts({
     memory_mib: '{n} MiB of memory', cpu_percent: '{n}% of a core', tasks: '{n} threads', processes: '{n} processes', open_files: '{n} open files',
     kernel: 'enforced by the kernel', polling: 'enforced by polling', nothing: 'not enforced', controller: 'no {name} controller',
     risk: 'A copy that shares its node’s account can read the node’s keys and the secrets of other services.',
-    advice: 'To give it an account, set `isolation = "auto"` in service.toml.',
+    advice: 'On an installed node, it gets its own account when you deploy it without `isolation` in service.toml.',
   },
   ru: {
     title: 'Учётная запись и лимиты', node: 'Узел', account: 'Учётная запись', limits: 'Лимиты', shared: 'Общая с узлом', none: 'Нет', older: 'Эта версия их не сообщает',
     memory_mib: 'Память: {n} МиБ', cpu_percent: 'Процессор: {n}%', tasks: 'Потоки: {n}', processes: 'Процессы: {n}', open_files: 'Открытые файлы: {n}',
     kernel: 'ограничивает ядро', polling: 'проверяется опросом', nothing: 'не действует', controller: 'нет контроллера {name}',
     risk: 'Копия с учётной записью узла может читать его ключи и секреты других сервисов.',
-    advice: 'Чтобы выделить ей отдельную, укажите `isolation = "auto"` в service.toml.',
+    advice: 'На узле из пакета она получит отдельную, если развернуть сервис без `isolation` в service.toml.',
   },
 });
 

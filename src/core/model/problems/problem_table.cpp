@@ -184,6 +184,14 @@ constexpr ProblemType all[]{
      .text = "{0} has left a process behind: {1}; end it with kill if it is no longer needed",
      .meaning = "A process that a service started has detached itself, and outlived the service's own process.",
      .remedy = "End the process. Run it in the foreground, or give the service its own account."},
+    {.code = account_inherited, .name = "account_inherited", .kind = "account", .is_warning = true,
+     .names = &ProblemScope::service, .subject = "{0} shares the node's account",
+     .text = "{0} shares the node's account, as it did before the upgrade, and can read the node's keys; deploy it "
+             "again to give it its own",
+     .meaning = "A service has kept the node's account through the upgrade from release 1.5.0.",
+     .remedy = "Deploy it again, even with unchanged files. If it needs the node's rights, first set "
+               "`isolation = \"process\"`. For a folder that was put there by hand, you can set `isolation = \"auto\"` "
+               "instead of deploying it."},
     {.code = service_versions_differ, .name = "service_versions_differ", .kind = "versions", .is_of_cluster = true,
      .names = &ProblemScope::service, .caused_by = partial_upgrade,
      .meaning = "The copies of a service have different versions or files.",

@@ -124,6 +124,7 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
           else if (request.is_dry_run)
             version = {request.package, obstacle_to_owner_in(request.service_toml),
                        variables_of(request.service_toml)};
+          version.settings = request.settings;
           plan_and_start(request, version, if_match, by,
                          with_more_warnings(std::move(warnings), std::move(respond)));
         });
@@ -206,7 +207,7 @@ void DeploymentChanges::read_offered(const std::string& service, const Caller& b
       package, true,
       [package, done = std::move(done)](const Result<PackageReplicas::Settings>& found) mutable {
         if (!found) return done({package, "its settings cannot be read (" + found.error().message() + ')'});
-        done({package, found->owner_obstacle, found->variables});
+        done({package, found->owner_obstacle, found->variables, found->keys});
       });
 }
 
@@ -350,9 +351,7 @@ Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& pla
   if (auto permitted = permit_failover(node_, table, planned, is_dry_run); !permitted)
     return fail(permitted.error());
   add_failover_warnings(node_, planned, warnings);
-  if (node_.leadership.is_networked())
-    for (std::string& warning : placement_warnings(table.find(planned.service), planned, nodes))
-      warnings.push_back(std::move(warning));
+  if (auto account = new_account_warning(planned, nodes)) warnings.push_back(*std::move(account));
   return warnings;
 }
 

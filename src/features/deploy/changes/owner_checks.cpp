@@ -9,6 +9,7 @@
 #include "hosting/accounts/owned_service.hpp"
 #include "hosting/service_loader.hpp"
 #include "hosting/settings/service_toml.hpp"
+#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "model/value_text.hpp"
 
@@ -22,10 +23,22 @@ std::unexpected<Error> not_for_owner(const std::string& service, const std::stri
       Value{{"reason", "rule"}});
 }
 
+/// Release 1.5.0 runs a service under the node's account unless its service.toml says otherwise.
+std::vector<std::string> nodes_that_would_share(const OfferedVersion& version, const FleetNodes& nodes) {
+  std::vector<std::string> older;
+  for (const std::string_view key : {"isolation=auto", "isolation=account", "program"})
+    if (std::ranges::count(version.settings, key) > 0) return older;
+  for (const FleetNode& node : nodes)
+    if (node.is_expected() && node.row.level() < safe_defaults_level) older.push_back(node.id);
+  return older;
+}
+
 }  // namespace
 
 std::string obstacle_to_owner_in(std::string_view service_toml) {
-  const HostingResult<ServiceSettings> settings = read_service_toml("package", service_toml);
+  HostingResult<ServiceSettings> settings = read_service_toml("package", service_toml);
+  if (settings && settings->process.isolation == Isolation::unstated)
+    settings->process.isolation = Isolation::automatic;  // see confine_owners_version
   return settings ? obstacle_to_owner(*settings)
                   : "its service.toml is invalid (" + settings.error().message + ')';
 }
@@ -39,6 +52,10 @@ std::string package_offered_by(const Deployment* current, const Deployment& next
 Result<void> check_owners_version(const DeployContext& node, const Caller& owner, const Deployment& next,
                                   const OfferedVersion& version, const FleetNodes& nodes) {
   if (!version.obstacle.empty()) return not_for_owner(next.service, version.obstacle);
+  if (const auto older = nodes_that_would_share(version, nodes); !older.empty())
+    return not_for_owner(next.service,
+                         "it would share the node's account on " + names_text(older) +
+                             " until that is upgraded; set `isolation = \"auto\"` in its service.toml");
   std::vector<std::string> shared;
   for (const RolloutNode& part : next.rollout.nodes)
     if (const FleetNode* const machine = find_node(nodes, part.id);

@@ -18,6 +18,7 @@ struct OfferedVersion {
   std::string package{};   ///< empty: the change brings none
   std::string obstacle{};  ///< also if its settings could not be read
   std::vector<std::string> variables{};
+  std::vector<std::string> settings{};  ///< as from new_settings_of
 };
 
 /// As obstacle_to_owner, for the text of a service.toml.

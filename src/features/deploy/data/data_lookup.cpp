@@ -26,6 +26,7 @@ Result<DataPlace> data_place_in(const Result<Value>& response) {
   const Value &isolation = (*response)["isolation"], &name = (*response)["name"];
   if (!name.is_string() || !is_service_name(name.as_string()))
     return fail(Errc::unavailable, "the writer's response cannot be read");
+  if ((*response)["is_default"] == Value(true)) return DataPlace{Isolation::unstated, name.as_string()};
   return DataPlace{isolation == Value("account") ? Isolation::account
                    : isolation == Value("auto")  ? Isolation::automatic
                                                  : Isolation::shared,
@@ -85,6 +86,7 @@ void DataLookup::tell_place(const std::string& folder, NodeDone done) {
       [name, done = std::move(done)](const Result<Isolation>& isolation) mutable {
         if (!isolation) return done(fail(isolation.error()));
         done(Value{{"name", name},
+                   {"is_default", *isolation == Isolation::unstated},
                    {"isolation", *isolation == Isolation::account     ? "account"
                                  : *isolation == Isolation::automatic ? "auto"
                                                                       : "shared"}});

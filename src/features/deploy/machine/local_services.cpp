@@ -17,6 +17,15 @@ bool lacks_deployed_version(const Deployment& deployment, const ServiceReport& r
   return report.state == ServiceState::failed && !report.wanted.empty() && report.package != report.wanted;
 }
 
+Renewal renewal_on(const Deployment& deployment, const std::string& node, const Wanted& wanted) {
+  const Rollout& rollout = deployment.rollout;
+  if (wanted.kind == Wanted::Kind::as_it_is) return Renewal::none;
+  if (rollout.is_rolling_back || rollout.status == RolloutStatus::rolled_back) return Renewal::undone;
+  if (rollout.status == RolloutStatus::done) return Renewal::succeeded;
+  return rollout.renews_account && deployment.is_rolling() && rollout.has_reached(node) ? Renewal::begun
+                                                                                        : Renewal::none;
+}
+
 }  // namespace
 
 void LocalServices::keep() {
@@ -42,9 +51,10 @@ void LocalServices::keep_if(const std::function<bool(const Deployment&)>& is_due
   const NodeRow row = node_.view.row_of(*self);
   const NodeRows neighbours = fleet_.neighbours_of(*self);
   std::vector<ServiceKeeper::Order> orders;
-  for (const Deployment& deployment : table_.snapshot().deployments | std::views::filter(is_due))
+  for (const Deployment& deployment : table_.snapshot().deployments | std::views::filter(is_due)) {
+    const Wanted wanted = confined(deployment, wanted_on(deployment, row, neighbours));
     orders.push_back({.service = deployment.service,
-                      .wanted = confined(deployment, wanted_on(deployment, row, neighbours)),
+                      .wanted = wanted,
                       .may_replace = deployment.may_replace(node_.facts.node_id),
                       .is_watched = deployment.is_rolling() || deployment.rollout.is_on_trial,
                       .is_deploying = deployment.rollout.is_on_trial ||
@@ -54,7 +64,9 @@ void LocalServices::keep_if(const std::function<bool(const Deployment&)>& is_due
                       .epoch = !deployment.is_exclusive() && deployment.epochs.contains(self->id)
                                    ? deployment.epochs.at(self->id)
                                    : 0,
-                      .is_program = !deployment.live_programs().empty()});
+                      .is_program = !deployment.live_programs().empty(),
+                      .renewal = renewal_on(deployment, node_.facts.node_id, wanted)});
+  }
   // These stay as they are, but the keeper has to know them for its reports.
   for (const SkippedEntry& skipped : skipped_entries(table_.snapshot())) {
     std::erase_if(orders, [&](const ServiceKeeper::Order& order) { return order.service == skipped.name; });
@@ -131,6 +143,8 @@ void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted&
 }
 
 void LocalServices::add_problems(std::vector<FeatureProblem>& all) const {
+  for (const std::string& folder : node_.loader.inherited_services())
+    all.push_back(make_problem(ProblemCode::account_inherited, {folder}));
   for (const Deployment& deployment : table_.snapshot().deployments) {
     const ServiceReport report = keeper_.report(deployment.service);
     if (report.readiness() == Readiness::lacks_store)

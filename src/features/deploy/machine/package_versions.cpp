@@ -70,8 +70,11 @@ void PackageVersions::restore(std::string service, std::string package, Restored
        .done = std::move(done)});
 }
 
-void PackageVersions::remove(std::string service, Done done) {
-  add({.service = std::move(service), .package = {}, .done = without_value(std::move(done))});
+void PackageVersions::remove(std::string service, Removal what, Done done) {
+  add({.service = std::move(service),
+       .package = {},
+       .removal = what,
+       .done = without_value(std::move(done))});
 }
 
 void PackageVersions::add(Task task) {
@@ -91,12 +94,13 @@ void PackageVersions::run_next() {
   const bool is_unread =
       !task.package.empty() && hooks_.is_unread && hooks_.is_unread(task.service, task.package);
   auto work = [folders = folders_, store = store_, service = task.service, package = task.package, is_unread,
-               replace = task.replace, restore = task.restore, was_fetched = task.was_fetched] {
+               replace = task.replace, restore = task.restore, was_fetched = task.was_fetched,
+               removal = task.removal] {
     if (!was_fetched && folders.lacks_update(service, package, store))
       return Outcome{fail(Errc::not_found, "the package is not here yet"), folders.installed()};
     if (auto checked = is_unread ? check_needs_no_release(store, package) : Result<void>(); !checked)
       return Outcome{fail(checked.error()), folders.installed()};
-    Change change = package.empty() ? folders.remove(service)
+    Change change = package.empty() ? folders.remove(service, removal)
                                     : folders.install(service, package, replace, store, restore);
     // A package that fits but cannot be unpacked would keep the disk full. Another node has it.
     if (!change && was_fetched && is_full_disk(change.error())) store.discard(package);

@@ -47,7 +47,7 @@ class PackageVersions final : public ServiceVersions {
 
   void install(std::string service, std::string package, bool replace, Done done) override;
   void restore(std::string service, std::string package, Restored done) override;
-  void remove(std::string service, Done done) override;
+  void remove(std::string service, Removal what, Done done) override;
   [[nodiscard]] std::vector<Installed> installed() const override { return installed_; }
   [[nodiscard]] std::uint64_t fetch_progress(const std::string& package) const override {
     return fetches_.progress(package);
@@ -58,6 +58,7 @@ class PackageVersions final : public ServiceVersions {
   struct Task {
     std::string service, package;  // no package: remove it
     bool replace = false, restore = false, was_fetched = false;
+    Removal removal = Removal::of_folder;
     Result<void> fetched{};
     Restored done;
   };

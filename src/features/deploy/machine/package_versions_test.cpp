@@ -73,7 +73,8 @@ TEST(PackageVersions, a_version_is_fetched_installed_and_removed) {
   ASSERT_EQ(at.versions.installed().size(), 1U);
   EXPECT_EQ(at.versions.installed()[0].package, hash);
   EXPECT_EQ(at.install(hash), "");
-  EXPECT_EQ(at.wait_for([&](auto done) { at.versions.remove("web", std::move(done)); }), "");
+  EXPECT_EQ(at.wait_for([&](auto done) { at.versions.remove("web", Removal::of_folder, std::move(done)); }),
+            "");
   EXPECT_EQ(at.versions.installed().size(), 0U);
   EXPECT_THAT(at.changes, ElementsAre("web " + hash, "web "));
 }

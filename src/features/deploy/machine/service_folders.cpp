@@ -489,15 +489,18 @@ Result<void> ServiceFolders::exchange(const std::string& service) const {
   return is_there(aside) ? move(aside, swap) : Result<void>();
 }
 
-Result<ServiceFolders::Change> ServiceFolders::remove(const std::string& service) const {
+Result<ServiceFolders::Change> ServiceFolders::remove(const std::string& service, Removal what) const {
   const fs::path folder = services_ / service;
   if (!is_service_name(service) || !is_there(folder)) return Change{};
   const Result<UniqueFd> locked = lock();
   if (!locked) return fail(locked.error());
   if (!is_there(folder)) return Change{};
-  if (!read_mark(folder, service))
+  const std::optional<Mark> mark = read_mark(folder, service);
+  if (!mark)
     return fail(Errc::conflict,
                 folder.string() + " was installed manually, so it is not removed; remove it yourself");
+  if (what == Removal::of_deployment && mark->by_hand && ::unlink((place("adopted") / service).c_str()) == 0)
+    return Change{};
   if (auto moved = move(folder, place("swap") / service); !moved) return fail(moved.error());
   Result<fs::path> kept = put_away(service);
   return Change{true, kept ? *std::move(kept) : fs::path()};

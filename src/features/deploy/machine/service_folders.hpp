@@ -61,7 +61,7 @@ class ServiceFolders {
   /// before it says so, because someone may have edited it into the new version.
   [[nodiscard]] bool lacks_update(const std::string& service, const std::string& package,
                                   const PackageStore& store) const;
-  [[nodiscard]] Result<Change> remove(const std::string& service) const;
+  [[nodiscard]] Result<Change> remove(const std::string& service, Removal what = Removal::of_folder) const;
 
   [[nodiscard]] std::filesystem::path release_folder(const std::string& service) const {
     return place("release") / service;

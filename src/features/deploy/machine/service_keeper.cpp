@@ -51,6 +51,7 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
     service.is_deploying = order.is_deploying;
     service.is_program = order.is_program;
     follow_epoch(order, service);
+    if (service.work == Work::none) follow_renewal(order, service);
     if (service.work == Work::none) keep_one(order, service);
     const bool may_recover = service.unhealthy_since != Instant{};
     if ((order.is_watched || may_recover) && service.work == Work::none) check_health(order.service, service);
@@ -72,6 +73,12 @@ void ServiceKeeper::follow_epoch(const Order& order, Service& service) const {
     service.is_stale = true;
 }
 
+void ServiceKeeper::follow_renewal(const Order& order, Service& service) const {
+  if (hooks_.follow_renewal && hooks_.follow_renewal(order.service, order.renewal, order.wanted.package))
+    service.changes_account = true;
+  if (order.wanted.kind == Kind::nothing) service.changes_account = false;
+}
+
 void ServiceKeeper::keep_one(const Order& order, Service& service) {
   const Instant now = loop_.clock().now();
   if (now < service.next_try || hooks_.loaded(order.service).is_held) return;
@@ -82,14 +89,17 @@ void ServiceKeeper::keep_one(const Order& order, Service& service) {
     return load(order.service, service, Load::installed);
   if (wanted.kind == Kind::package && service.is_stale) return load(order.service, service, Load::again);
   if (wanted.kind == Kind::package && service.is_repeated) return restore(order.service, service);
+  const bool is_by_hand = wanted.kind == Kind::own_before && service.installed.empty();
+  if (service.changes_account && (wanted.kind == Kind::package || is_by_hand))
+    return load(order.service, service, Load::again);
   const bool is_removal = wanted.kind == Kind::nothing || wanted.kind == Kind::own_before;
   if (!is_removal || service.installed.empty() || now - service.wanted_since < before_removal) return;
   if (hooks_.loaded(order.service).is_stopping) return;
-  if (wanted.kind == Kind::nothing) return remove(order.service, service);
+  if (wanted.kind == Kind::nothing) return remove(order.service, service, Removal::of_folder);
   if (service.installed != wanted.package) return;
   const auto before = std::ranges::find_if(
       service.previous, [&](const std::string& package) { return package != wanted.package; });
-  if (before == service.previous.end()) return remove(order.service, service);
+  if (before == service.previous.end()) return remove(order.service, service, Removal::of_deployment);
   install(order, service, std::string(*before));
 }
 
@@ -128,17 +138,17 @@ void ServiceKeeper::restore(const std::string& name, Service& service) {
     repeated.is_repeated = false;
     repeated.edits.clear();
     const Loaded loaded = hooks_.loaded(name);
-    if (*restored || runs_other_files(repeated, loaded) || !loaded.error.empty() ||
-        repeated.unhealthy_since != Instant{})
+    if (*restored || repeated.changes_account || runs_other_files(repeated, loaded) ||
+        !loaded.error.empty() || repeated.unhealthy_since != Instant{})
       load(name, repeated, Load::installed);
   });
 }
 
-void ServiceKeeper::remove(const std::string& name, Service& service) {
+void ServiceKeeper::remove(const std::string& name, Service& service, Removal what) {
   service.work = Work::removing;
   log_.info("Deploy", "{}: removing this service, because no deployment selects this node for it any more",
             name);
-  versions_.remove(name, [this, alive = alive_, name](const Result<void>& done) {
+  versions_.remove(name, what, [this, alive = alive_, name](const Result<void>& done) {
     if (!*alive) return;
     end_work(name, "remove", done);
     if (!done) return;
@@ -154,13 +164,13 @@ void ServiceKeeper::load(const std::string& name, Service& service, Load what) {
   service.healthy_since = service.unhealthy_since = service.next_check = {};
   service.complaint.clear();
   service.has_passed = false;
-  hooks_.load(name, what,
+  hooks_.load(name, service.changes_account ? Load::again : what,
               [this, alive = alive_, name, package = service.installed](const Result<void>& done) {
                 if (!*alive) return;
                 Service& loaded = services_.at(name);
                 loaded.work = Work::none;
                 loaded.loaded = package;
-                loaded.is_stale = false;
+                loaded.is_stale = loaded.changes_account = false;
                 loaded.loaded_at = loop_.clock().now();
                 if (!done && hooks_.loaded(name).error.empty())
                   loaded.error = first_line(done.error().message());
@@ -244,8 +254,10 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.is_node_stopping = loaded.is_node_stopping;
   report.has_data = loaded.has_data;
   report.is_by_hand = !is_ours && loaded.state != LoadedState::absent;
+  report.inherits_account = loaded.inherits_account;
   if (found == services_.end()) return report;
   const Service& service = found->second;
+  report.is_changing_account = loaded.is_renewing || service.changes_account;
   const Instant now = loop_.clock().now();
   if (loaded.is_program && (loaded.is_stopping || now < service.unloading_until)) report.is_by_hand = false;
   report.package = service.installed;

@@ -21,6 +21,7 @@
 #include "deploy/reports/service_report.hpp"
 #include "deploy/table/deployment.hpp"
 #include "feature/store_problems.hpp"
+#include "hosting/accounts/inherited_accounts.hpp"
 
 namespace p2p {
 
@@ -42,6 +43,7 @@ class ServiceKeeper final : public StoreProblems {
     std::string attempt{};      ///< changes when the service is deployed again, even in the same version
     std::uint64_t epoch = 0;    ///< see `follow_epoch`; 0: none, or its lease has the same effect
     bool is_program = false;
+    Renewal renewal = Renewal::none;
   };
   /// How the loader of services sees a folder.
   struct Loaded {
@@ -59,7 +61,8 @@ class ServiceKeeper final : public StoreProblems {
     Instant crashed_at{};  ///< the process of the version in the folder, even if it is being started again
     std::string crash{};   ///< its cause; for a program, followed by the last lines
     bool is_node_stopping = false;
-    std::optional<bool> has_data{};  ///< as in ServiceReport
+    std::optional<bool> has_data{};                      ///< as in ServiceReport
+    bool inherits_account = false, is_renewing = false;  ///< as in ServiceLoader
     // Only of programs.
     bool is_program = false, is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
     std::string proxy_failure{};                                           ///< likewise
@@ -84,6 +87,9 @@ class ServiceKeeper final : public StoreProblems {
     std::function<void(const std::string& service, Done done)> check_health;
     /// As in LiveVersions.
     std::function<std::string(const std::string& service, Instant since)> kill_since{};
+    /// As in ServiceLoader.
+    std::function<bool(const std::string& service, Renewal step, const std::string& package)>
+        follow_renewal{};
   };
 
   ServiceKeeper(Executor& loop, Log& log, ServiceVersions& versions, Hooks hooks)
@@ -114,8 +120,9 @@ class ServiceKeeper final : public StoreProblems {
     Wanted wanted;
     std::string attempt;
     std::uint64_t epoch = 0;
-    bool is_stale = false;     // it was placed anew, so it must start again
-    bool is_repeated = false;  // the installed version was deployed again, and has not been checked yet
+    bool is_stale = false;         // it was placed anew, so it must start again
+    bool changes_account = false;  // until it has been loaded under the other one
+    bool is_repeated = false;      // the installed version was deployed again, and has not been checked yet
     bool is_deploying = false, is_program = false;
     Instant wanted_since{};
     Work work = Work::none;
@@ -134,10 +141,11 @@ class ServiceKeeper final : public StoreProblems {
   };
 
   void follow_epoch(const Order& order, Service& service) const;
+  void follow_renewal(const Order& order, Service& service) const;
   void keep_one(const Order& order, Service& service);
   void install(const Order& order, Service& service, const std::string& package);
   void restore(const std::string& name, Service& service);
-  void remove(const std::string& name, Service& service);
+  void remove(const std::string& name, Service& service, Removal what);
   void load(const std::string& name, Service& service, Load what);
   void check_health(const std::string& name, Service& service);
   [[nodiscard]] static bool runs_other_files(const Service& service, const Loaded& loaded);

@@ -29,7 +29,7 @@ class FakeVersions final : public ServiceVersions {
     calls.push_back("restore " + package);
     done(!std::exchange(services.front().edits, {}).empty());
   }
-  void remove(std::string service, Done done) override {
+  void remove(std::string service, Removal /*what*/, Done done) override {
     calls.push_back("remove");
     std::erase_if(services, [&](const Installed& old) { return old.service == service; });
     done({});

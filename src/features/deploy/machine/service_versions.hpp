@@ -15,6 +15,11 @@
 
 namespace p2p {
 
+enum class Removal : std::uint8_t {
+  of_folder,
+  of_deployment  ///< undoes a first one: a folder that people had put there before stays, and is theirs again
+};
+
 class ServiceVersions {
  public:
   using Done = std::move_only_function<void(Result<void>)>;
@@ -41,7 +46,7 @@ class ServiceVersions {
   virtual void restore(std::string service, std::string package, Restored done) = 0;
   /// Removes the folder of a deployed service; succeeds when there is none. A folder that was put there by hand stays:
   /// conflict.
-  virtual void remove(std::string service, Done done) = 0;
+  virtual void remove(std::string service, Removal what, Done done) = 0;
   [[nodiscard]] virtual std::vector<Installed> installed() const = 0;
   /// Changes for as long as the download of this package advances; 0 if there is none.
   [[nodiscard]] virtual std::uint64_t fetch_progress(const std::string& /*package*/) const { return 0; }

@@ -40,7 +40,7 @@ bool CopyScheduler::may_place(const Deployment& deployment, const std::string& n
 
 void CopyScheduler::replace_copies(FleetNodes& nodes, Instant now) {
   std::vector<Deployment> changed = placer_.advance(table_.snapshot(), nodes, now);
-  std::vector<std::string> lines, warnings;
+  std::vector<std::string> lines;
   for (Deployment& next : changed) {
     const Deployment* const known = table_.snapshot().find(next.service);
     record_reported_data(*known, nodes, next);
@@ -48,8 +48,6 @@ void CopyScheduler::replace_copies(FleetNodes& nodes, Instant now) {
     lines.push_back(fmt::format("{} on [{}] instead of [{}]", next.service,
                                 fmt::join(next.select.exact_ids(), ", "),
                                 fmt::join(known->select.exact_ids(), ", ")));
-    if (node_.leadership.is_networked())
-      std::ranges::move(placement_warnings(known, next, nodes), std::back_inserter(warnings));
   }
   if (changed.empty() && !table_.has_outdated_epochs()) return;
   const auto edit = [&](DeploymentTable& table) -> Result<void> {
@@ -58,12 +56,11 @@ void CopyScheduler::replace_copies(FleetNodes& nodes, Instant now) {
     for (const Deployment& deployment : changed) *table.find(deployment.service) = deployment;
     return {};
   };
-  table_.save(edit, [this, lines, warnings] {
+  table_.save(edit, [this, lines] {
     for (const std::string& line : lines) {
       node_.log.info("Deploy", "placed {}", line);
       node_.audit.record_own("deploy.place", line);
     }
-    for (const std::string& warning : warnings) node_.log.warn("Deploy", "{}", warning);
   });
 }
 

@@ -20,6 +20,7 @@
 #include "fleet/broadcast.hpp"
 #include "hosting/settings/service_toml.hpp"
 #include "model/protocol_level.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -218,6 +219,12 @@ Result<std::optional<Copies>> copies_for(const Deployment* current, const Deploy
   return copies;
 }
 
+/// `deploy scale`, and `apply` with the files that are deployed already.
+bool only_changes_placement(const Deployment* current, const DeploymentRequest& request) {
+  return current != nullptr && current->package == request.package &&
+         (request.is_whole || (request.keeps_selection && request.copies));
+}
+
 }  // namespace
 
 Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
@@ -289,6 +296,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .nodes = steps_for(*chosen, next, request.batch),
                   .is_canary = is_canary,
                   .batch = request.batch};
+  next.rollout.renews_account = !only_changes_placement(current, request);
   if (request.is_whole) skip_disabled_copies(next, fleet);
   if (current != nullptr && !is_canary) next.rollout.removes = nodes_losing_service(*current, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
@@ -344,17 +352,20 @@ Deployment plan_skipped_removal(const std::string& service, const FleetNodes& fl
   return next;
 }
 
-std::vector<std::string> placement_warnings(const Deployment* current, const Deployment& next,
-                                            const FleetNodes& fleet) {
-  std::vector<std::string> warnings;
-  for (const FleetNode& node : fleet)
-    if (next.copies && node.row.is_coordinator() && next.is_placed_on(node.row) &&
-        (current == nullptr || !current->is_placed_on(node.row)))
-      warnings.push_back(
-          fmt::format("the copy of {} on the coordinator {} can read the key of the cluster's CA unless "
-                      "it has its own account; to prevent that, deploy it with --role worker",
-                      next.service, node.id));
-  return warnings;
+std::optional<std::string> new_account_warning(const Deployment& next, const FleetNodes& fleet) {
+  if (!next.rollout.renews_account || next.rollout.is_rolling_back) return std::nullopt;
+  std::vector<std::string> sharing;
+  for (const RolloutNode& part : next.rollout.nodes) {
+    const FleetNode* const node = find_node(fleet, part.id);
+    const ServiceReport* const report = node == nullptr ? nullptr : node->report(next.service);
+    if (report != nullptr && report->inherits_account) sharing.push_back(part.id);
+  }
+  if (sharing.empty()) return std::nullopt;
+  return fmt::format(
+      "{} has shared the node's account on {} since before the upgrade; it now restarts under its own "
+      "account, "
+      "with its data, unless its service.toml asks for the node's",
+      next.service, names_text(sharing));
 }
 
 std::optional<std::string> other_file_warning(const Deployment* current, const Deployment& next) {

@@ -34,9 +34,8 @@ struct Author {
 [[nodiscard]] Deployment plan_skipped_removal(const std::string& service, const FleetNodes& fleet,
                                               const Author& author);
 
-/// What to know about the nodes to which `next` adds copies.
-[[nodiscard]] std::vector<std::string> placement_warnings(const Deployment* current, const Deployment& next,
-                                                          const FleetNodes& fleet);
+/// If `next` takes the service out of an account that it has inherited.
+[[nodiscard]] std::optional<std::string> new_account_warning(const Deployment& next, const FleetNodes& fleet);
 
 [[nodiscard]] Error no_deployment(const std::string& service);
 

@@ -100,6 +100,8 @@ Value ServiceReport::to_value() const {
   if (fetch_progress > 0) value.set("fetch_progress", fetch_progress);
   if (waits_for_calls) value.set("waits_for_calls", true);
   if (is_node_stopping) value.set("node_stopping", true);
+  if (inherits_account) value.set("inherits_account", true);
+  if (is_changing_account) value.set("changing_account", true);
   if (has_data) value.set("has_data", *has_data);
   return value;
 }
@@ -127,6 +129,8 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .waits_for_calls = value["waits_for_calls"].get<bool>(),
         .has_data = value["has_data"].is_null() ? std::nullopt : std::optional(value["has_data"].get<bool>()),
         .is_node_stopping = value["node_stopping"].get<bool>(),
+        .inherits_account = value["inherits_account"].get<bool>(),
+        .is_changing_account = value["changing_account"].get<bool>(),
         .output = value["output"].get<std::string>().substr(0, 4096),
         .is_stopping = value["stopping"].get<bool>(),
         .ends_with_node = value["ends_with_node"].get<bool>(),

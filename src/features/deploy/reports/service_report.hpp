@@ -47,12 +47,14 @@ struct ServiceReport {
   bool is_up = false;                           ///< some deployed version runs, healthy or not
   std::optional<Readiness> stated_readiness{};  ///< none from a node of an earlier release
   std::string readiness_detail{};
-  std::string name{};               ///< by which it is called, if that differs from `service`, its folder
-  std::string why_shared{};         ///< as in Confinement
-  std::int64_t fetch_progress = 0;  ///< as in ServiceVersions
-  bool waits_for_calls = false;     ///< the previous version finishes long calls, which `error` names
-  std::optional<bool> has_data{};   ///< whether its data folder has files; none if that is not known
-  bool is_node_stopping = false;    ///< the report says nothing about the version then
+  std::string name{};                ///< by which it is called, if that differs from `service`, its folder
+  std::string why_shared{};          ///< as in Confinement
+  std::int64_t fetch_progress = 0;   ///< as in ServiceVersions
+  bool waits_for_calls = false;      ///< the previous version finishes long calls, which `error` names
+  std::optional<bool> has_data{};    ///< whether its data folder has files; none if that is not known
+  bool is_node_stopping = false;     ///< the report says nothing about the version then
+  bool inherits_account = false;     ///< it shares the node's account, as it did before the upgrade
+  bool is_changing_account = false;  ///< a rollback would have to give it that account again, or is doing so
   // Only of programs.
   std::string output{};         ///< the last lines of one that has failed
   bool is_stopping = false;     ///< some version still lingers or stops

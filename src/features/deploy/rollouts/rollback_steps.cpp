@@ -29,6 +29,7 @@ ReturnState return_state(const Deployment& deployment, const RolloutNode& node,
   if (progress.presence != NodeProgress::Presence::alive || progress.is_stopped() ||
       !progress.problem.empty())
     return ReturnState::not_concerned;
+  if (progress.has_report && progress.report.is_changing_account) return ReturnState::under_way;
   // If only the selection was changed, only the added nodes have something to undo.
   if (previous == rejected &&
       (progress.is_selected || deployment.canaries.contains(node.id) || !node.before.empty()))

@@ -65,6 +65,8 @@ struct Rollout {
       batch{};               ///< of the last deployment, for its rollback; release 1.4.0 does not record it
   bool is_rollback = false;  ///< `deploy rollback` has begun it
   bool is_on_trial = false;  ///< it is done, but no copy has passed yet; see TrialWatch
+  bool renews_account =
+      false;  ///< even unchanged files leave an inherited account; see inherited_accounts.hpp
   std::vector<std::string> kept_nodes{};  ///< they have not returned, because the previous version fails
   UnknownMembers unknown{};
   static const DocumentType document;

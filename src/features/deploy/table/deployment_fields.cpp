@@ -111,6 +111,7 @@ constexpr std::array rollout_fields{field<&Rollout::status>("status").required()
                                     field<&Rollout::batch>("batch").omit_empty(),
                                     field<&Rollout::is_rollback>("is_rollback").omit_empty(),
                                     field<&Rollout::is_on_trial>("on_trial").omit_empty(),
+                                    field<&Rollout::renews_account>("renews_account").omit_empty(),
                                     field<&Rollout::kept_nodes>("kept_nodes").omit_empty()};
 constinit const DocumentType Rollout::document = document_type<Rollout>(rollout_fields);
 

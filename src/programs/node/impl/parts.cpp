@@ -11,6 +11,7 @@
 #include "model/method_path.hpp"
 #include "net/addresses/local_address.hpp"
 #include "net/processes/systemd.hpp"
+#include "node/boot_warning.hpp"
 #include "node/quiet_point.hpp"
 #include "node/version.hpp"
 #include "state/node_id.hpp"
@@ -203,7 +204,10 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
                        listen.port,
                        config.sdk_python,
                        (state->path() / node_folder(listen.port)).string(),
-                       config.services_dir};
+                       config.services_dir,
+                       runs_in_packaged_unit(config.role)};
+  if (settings.accounts.is_packaged)
+    settings.accounts.inherited = open_inherited_accounts(settings.accounts, log);
   settings.hosts.random = &random;
   settings.hosts.ports = make_program_ports();
   settings.hosts.audit = &*audit;

@@ -7,8 +7,9 @@
 #include <grp.h>
 #include <unistd.h>
 
-#include "hosting/accounts/account_data.hpp"
+#include "hosting/accounts/account_record.hpp"
 #include "hosting/accounts/owned_service.hpp"
+#include "hosting/settings/account_obstacle.hpp"
 #include "launcher/launch_request.hpp"
 
 namespace p2p {
@@ -46,17 +47,46 @@ std::string missing_launcher_text(LauncherState state) {
   return fmt::format("the launcher is not running; run `sudo {}`", launcher::enable_command);
 }
 
-HostingResult<AccountChoice> choose_for_shared(const AccountPolicy& policy, const AccountFacts& facts) {
-  if (policy.require_account)
+HostingResult<AccountChoice> choose_for_shared(const AccountFacts& facts) {
+  if (facts.record.empty()) return AccountChoice{};
+  // Data that an owner's version has written could take over a service that has the node's rights.
+  if (!facts.requirement.empty()) {
+    if (facts.stale_data.empty()) return AccountChoice{};
     return failed_step("account",
-                       "this node has services.require_account, and the service would share the node's "
-                       "account; set `isolation = \"account\"` in its service.toml");
-  if (facts.stale_data.empty()) return AccountChoice{};
-  return failed_step("account",
-                     fmt::format("the service's data has moved to {}, so {} is an outdated copy, unless an "
-                                 "earlier release has written to it since; to use the first, set `isolation "
-                                 "= \"account\"`; to use the second, bring it up to date and delete {}",
-                                 facts.own_data, facts.stale_data, facts.record));
+                       fmt::format("an owner has deployed the service, so its data stays in {}; remove "
+                                   "`isolation` from its service.toml, or trust that owner with the node's "
+                                   "account by deleting {}",
+                                   facts.own_data, facts.requirement));
+  }
+  if (facts.launcher == LauncherState::ready) return AccountChoice{.returns_data = true};
+  return failed_step("account", fmt::format("the service's data has to be copied back from {}, but {}",
+                                            facts.own_data, missing_launcher_text(facts.launcher)));
+}
+
+/// Whether sharing the node's account is ruled out, unless service.toml asks for that.
+bool needs_own_account(const AccountPolicy& policy, const AccountFacts& facts) {
+  return (policy.is_packaged && !facts.is_inherited) || policy.require_account || !facts.requirement.empty();
+}
+
+HostingResult<AccountChoice> choose_without_launcher(Isolation asked, const AccountPolicy& policy,
+                                                     const AccountFacts& facts) {
+  const std::string why = missing_launcher_text(facts.launcher);
+  if (!facts.record.empty())
+    return failed_step("account", "the service has its own account on this node, but " + why);
+  if (!facts.requirement.empty())
+    return failed_step("account", "an owner has deployed the service, so it needs its own account, but " +
+                                      why + "; or, to trust that owner with the node's account, delete " +
+                                      facts.requirement);
+  if (policy.require_account) return failed_step("account", "services.require_account is set, but " + why);
+  if (needs_own_account(policy, facts))
+    return failed_step("account", "the service needs its own account, but " + why);
+  const std::string refusal = "the service asks for its own account, but " + why;
+  if (facts.launcher == LauncherState::away) return failed_step("account", refusal);
+  if (asked == Isolation::account && !policy.allow_shared_account)
+    return failed_step("account", refusal +
+                                      ", or let it share the node's account with `isolation = \"auto\"` or "
+                                      "the node's setting services.allow_shared_account");
+  return AccountChoice{.why_shared = why, .is_inherited = facts.is_inherited};
 }
 
 }  // namespace
@@ -73,8 +103,10 @@ bool gives_accounts(const AccountPolicy& policy) {
   return launcher == LauncherState::ready || launcher == LauncherState::away;
 }
 
-AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service) {
+AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service,
+                                const std::string& version) {
   AccountFacts facts{.launcher = find_launcher(policy)};
+  facts.is_inherited = policy.inherited && policy.inherited->keeps_account(service, version);
   if (is_account_required(policy, service)) facts.requirement = account_requirement_file(policy, service);
   const AccountRecord record(policy, service);
   if (!record.exists()) return facts;
@@ -86,28 +118,28 @@ AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& 
 
 HostingResult<AccountChoice> choose_account(Isolation asked, const AccountPolicy& policy,
                                             const AccountFacts& facts) {
-  if (asked == Isolation::shared) return choose_for_shared(policy, facts);
+  if (asked == Isolation::shared && policy.require_account)
+    return failed_step("account",
+                       "this node has services.require_account, which forbids sharing its account; remove "
+                       "`isolation` from the service's service.toml");
+  if (asked == Isolation::shared) return choose_for_shared(facts);
+  if (asked == Isolation::unstated && !needs_own_account(policy, facts) &&
+      (facts.is_inherited || facts.record.empty())) {
+    HostingResult<AccountChoice> choice = choose_for_shared(facts);
+    if (choice) choice->is_inherited = facts.is_inherited;
+    return choice;
+  }
   if (facts.launcher == LauncherState::ready) return AccountChoice{.is_own = true};
-  const std::string why = missing_launcher_text(facts.launcher);
-  if (!facts.record.empty())
-    return failed_step("account", "the service has its own account on this node, but " + why);
-  if (!facts.requirement.empty())
-    return failed_step("account", "an owner has deployed the service, so it needs its own account, but " +
-                                      why + "; or, to trust that owner with the node's account, delete " +
-                                      facts.requirement);
-  if (policy.require_account) return failed_step("account", "services.require_account is set, but " + why);
-  const std::string refusal = "the service asks for its own account, but " + why;
-  if (facts.launcher == LauncherState::away) return failed_step("account", refusal);
-  if (asked == Isolation::account && !policy.allow_shared_account)
-    return failed_step("account", refusal +
-                                      ", or let it share the node's account with `isolation = \"auto\"` or "
-                                      "the node's setting services.allow_shared_account");
-  return AccountChoice{.why_shared = why};
+  return choose_without_launcher(asked, policy, facts);
 }
 
-bool is_credential_of_node(std::string_view variable) {
-  return variable == "REDIS_URL" || variable == "JWT_SECRET_KEY" || variable.starts_with("P2P_") ||
-         (variable.starts_with("OTEL_") && variable.ends_with("_HEADERS"));
+HostingResult<void> settle_on_own_account(ServiceSettings& settings) {
+  if (settings.process.isolation != Isolation::unstated) return {};
+  if (const auto obstacle = obstacle_to_own_account(settings))
+    return failed_step("settings", obstacle->text, settings.file);
+  settings.process.isolation = Isolation::automatic;
+  settings.process.own_process = true;
+  return {};
 }
 
 }  // namespace p2p

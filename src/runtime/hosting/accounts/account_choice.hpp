@@ -4,9 +4,11 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "framework/service_settings.hpp"
+#include "hosting/accounts/inherited_accounts.hpp"
 #include "hosting/hosting_result.hpp"
 
 namespace p2p {
@@ -19,6 +21,8 @@ struct AccountPolicy {
   std::string python_sdk{};  ///< its place tells whether this node is the installed one
   std::string folder{};      ///< nodes/PORT in the state directory
   std::string services_dir{};
+  bool is_packaged = false;                        ///< the node runs in the package's systemd unit
+  std::shared_ptr<InheritedAccounts> inherited{};  ///< null unless it does
 };
 
 enum class LauncherState : std::uint8_t {
@@ -34,11 +38,14 @@ struct AccountFacts {
   std::string own_data{};     ///< the data folder of that account
   std::string stale_data{};   ///< its data_dir from before, if that still has files
   std::string requirement{};  ///< the path of its account_requirement_file, if that exists
+  bool is_inherited = false;  ///< this version is one of the InheritedAccounts
 };
 
 struct AccountChoice {
   bool is_own = false;
-  std::string why_shared{};  ///< as in Confinement
+  std::string why_shared{};   ///< as in Confinement
+  bool is_inherited = false;  ///< it shares the node's account only because it did so before the upgrade
+  bool returns_data = false;  ///< its data has to be copied back from its own account
 };
 
 [[nodiscard]] bool is_launcher_enabled();
@@ -47,12 +54,15 @@ struct AccountChoice {
 /// Whether a service that asks for its own account gets one, or waits for it, instead of sharing the node's.
 [[nodiscard]] bool gives_accounts(const AccountPolicy& policy);
 
-[[nodiscard]] AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service);
+/// `version`: as in InheritedAccounts; empty for one that is not installed.
+[[nodiscard]] AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service,
+                                              const std::string& version);
 
 [[nodiscard]] HostingResult<AccountChoice> choose_account(Isolation asked, const AccountPolicy& policy,
                                                           const AccountFacts& facts);
 
-/// Whether an environment variable of the node may hold or lead to one of its credentials.
-[[nodiscard]] bool is_credential_of_node(std::string_view variable);
+/// Gives a service that states no `isolation` the settings of one under its own account. Fails if it has others that would
+/// defeat that account.
+[[nodiscard]] HostingResult<void> settle_on_own_account(ServiceSettings& settings);
 
 }  // namespace p2p

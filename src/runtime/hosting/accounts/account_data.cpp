@@ -1,6 +1,8 @@
 #include "hosting/accounts/account_data.hpp"
 
+#include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <optional>
 #include <stdexcept>
 
@@ -13,12 +15,10 @@
 #include "archive/archive_file.hpp"
 #include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
-#include "base/files/staged_file.hpp"
 #include "base/files/transient_error.hpp"
 #include "base/secrets/random.hpp"
 #include "hosting/accounts/account_package.hpp"
 #include "hosting/processes/host_launch.hpp"
-#include "launcher/launch_request.hpp"
 
 namespace p2p {
 namespace {
@@ -42,73 +42,95 @@ chmod -R u+rwX .; find . -mindepth 1 -delete
 tar -xpf - --no-overwrite-dir
 sync -f .)script";
 
-Result<void> write_record_file(const fs::path& path, const std::string& text) {
-  if (::mkdir(path.parent_path().c_str(), 0700) != 0 && errno != EEXIST)
-    return system_failure(path.parent_path().native(), "mkdir");
-  return write_atomically(path, text);
+/// Arguments: COPY CACHE, and a command of tar. The note lets `copy_script` replace this data if the service comes back.
+constexpr const char* pack_script = R"script(set -e
+exec 9>"$2/copy.lock"; flock 9
+echo "$1" >"$2/copy"; sync "$2/copy" "$2"
+shift 2; exec "$@")script";
+
+/// Argument: DATA. What the folder had from before the service got its account is kept, in case the account has lost it.
+constexpr const char* return_script = R"script(set -e
+remove() { if [ -e "$1" ]; then chmod -R u+rwX "$1"; rm -r "$1"; fi; }
+remove "$1.new"; mkdir -p "$1" "$1.new"
+tar -xpf - --no-same-owner --no-overwrite-dir -C "$1.new" || { remove "$1.new"; exit 1; }
+if [ -z "$(ls -A "$1")" ]; then rmdir "$1"; else remove "$1.outdated"; mv -T "$1" "$1.outdated"; fi
+mv -T "$1.new" "$1"
+sync -f "$1")script";
+
+/// Absolute symbolic links into `from` then point into `to`. A unit may not set the setuid and setgid bits.
+std::vector<std::string> pack_command(const std::string& from, const std::string& to) {
+  const auto escaped = [](std::string_view text, std::string_view special) {
+    std::string safe;
+    for (const char letter : text) {
+      if (special.contains(letter)) safe += '\\';
+      safe += letter;
+    }
+    return safe;
+  };
+  const std::string links =
+      fmt::format(R"(--transform=s,^{}\(/\|$\),{}\1,RH)", escaped(from, R"(\.[*^$,)"), escaped(to, R"(\&,)"));
+  return {"tar", "--format=posix", "--sparse", "--mode=a-s", links, "-cf", "-", "-C", from, "."};
 }
 
-/// The option of tar that makes absolute symbolic links into the old folder point into the new one.
-std::string retarget_links(const AccountRecord& record) {
-  std::string pattern;
-  for (const char letter : record.old_data()) {
-    if (std::string_view(R"(\.[*^$,)").contains(letter)) pattern += '\\';
-    pattern += letter;
-  }
-  return fmt::format(R"(--transform=s,^{}\(/\|$\),{}\1,RH)", pattern, record.own_data());
-}
-
-/// One tar packs as the node, and then another unpacks under the account.
+/// One command packs the data under the account that has it, and then another unpacks it under the other account.
 class DataCopy {
  public:
-  DataCopy(const FirstStart& start, const AccountRecord& record) : start_(start) {
-    if (auto begun = pack(record); !begun) error_ = begun.error().message();
+  struct Step {
+    std::vector<std::string> argv;
+    bool is_in_unit = false;
+    std::function<void(ChildSpec&, const AccountFolders&)> complete{};  ///< as in AccountSpec
+  };
+
+  DataCopy(const AccountChange& change, const Step& pack, Step unpack)
+      : change_(change), unpack_(std::move(unpack)) {
+    if (auto begun = begin(pack); !begun) error_ = begun.error().message();
   }
   /// None while it runs; empty after success.
   [[nodiscard]] const std::optional<std::string>& error() const noexcept { return error_; }
 
  private:
-  [[nodiscard]] ChildSpec command(std::vector<std::string> argv) const {
+  Result<void> begin(const Step& pack) {
+    if (!messages_) return system_failure("tar", "memfd_create");
+    Result<UniqueFd> file = create_unnamed_file(change_.policy.folder);
+    if (!file) return fail(file.error());
+    archive_ = *std::move(file);
+    ChildSpec packer = command(pack);
+    packer.output = archive_.get();
+    return run(pack, std::move(packer), [this](const ChildResult& result) {
+      if (!result.ok()) return finish(result);
+      if (auto begun = unpack(); !begun) error_ = begun.error().message();
+    });
+  }
+
+  Result<void> unpack() {
+    if (::lseek(archive_.get(), 0, SEEK_SET) != 0) return system_failure("the archive", "seek");
+    ChildSpec unpacker = command(unpack_);
+    unpacker.input = archive_.get();
+    return run(unpack_, std::move(unpacker), [this](const ChildResult& result) { finish(result); });
+  }
+
+  [[nodiscard]] ChildSpec command(const Step& step) const {
     ChildSpec spec;
-    spec.argv = std::move(argv);
+    spec.argv = step.argv;
     spec.environment = {std::string("PATH=") + default_path};
     spec.output = spec.errors = messages_.get();
     spec.time_limit = {};  // the start of the service has one
     return spec;
   }
 
-  Result<void> pack(const AccountRecord& record) {
-    if (!messages_) return system_failure("tar", "memfd_create");
-    const Result<std::string> name = record.begin_copy();
-    if (!name) return fail(name.error());
-    Result<UniqueFd> file = create_unnamed_file(start_.policy.folder);
-    if (!file) return fail(file.error());
-    archive_ = *std::move(file);
-    // The unit may not set the setuid and setgid bits.
-    ChildSpec tar = command({"tar", "--format=posix", "--sparse", "--mode=a-s", retarget_links(record), "-cf",
-                             "-", "-C", record.old_data(), "."});
-    tar.output = archive_.get();
-    auto started = ChildProcess::start(start_.loop, tar, [this, name = *name](const ChildResult& result) {
-      if (!result.ok()) return finish(result);
-      if (auto begun = unpack(name); !begun) error_ = begun.error().message();
-    });
+  Result<void> run(const Step& step, ChildSpec spec, ChildProcess::Done done) {
+    if (!step.is_in_unit) {
+      auto started = ChildProcess::start(change_.loop, spec, std::move(done));
+      if (!started) return fail(started.error());
+      as_node_ = *std::move(started);
+      return {};
+    }
+    const AccountSpec account{
+        .port = change_.policy.port, .service = change_.folder, .complete = step.complete};
+    auto started = AccountProcess::start(change_.loop, account, std::move(spec), {.limits = limits_of_tools},
+                                         std::move(done));
     if (!started) return fail(started.error());
-    packer_ = *std::move(started);
-    return {};
-  }
-
-  Result<void> unpack(const std::string& name) {
-    if (::lseek(archive_.get(), 0, SEEK_SET) != 0) return system_failure("the archive", "seek");
-    ChildSpec script = command({"sh", "-c", copy_script, "sh", name});
-    script.input = archive_.get();
-    AccountSpec account{.port = start_.policy.port, .service = start_.service};
-    account.complete = [](ChildSpec& spec, const AccountFolders& folders) {
-      spec.argv.insert(spec.argv.end(), {folders.data, folders.cache});
-    };
-    auto started = AccountProcess::start(start_.loop, account, std::move(script), {.limits = limits_of_tools},
-                                         [this](const ChildResult& result) { finish(result); });
-    if (!started) return fail(started.error());
-    unpacker_ = *std::move(started);
+    in_unit_ = *std::move(started);
     return {};
   }
 
@@ -123,62 +145,38 @@ class DataCopy {
       error_ = line.empty() ? "tar was interrupted" : line;
   }
 
-  const FirstStart& start_;
+  const AccountChange& change_;
+  const Step unpack_;
   UniqueFd messages_{::memfd_create("tar", MFD_CLOEXEC)}, archive_;
-  std::unique_ptr<ChildProcess> packer_;
-  std::unique_ptr<AccountProcess> unpacker_;
+  std::unique_ptr<ChildProcess> as_node_;
+  std::unique_ptr<AccountProcess> in_unit_;
   std::optional<std::string> error_;
 };
 
-void warn_of_other_ports(const FirstStart& start) {
+Task<> copy_data(AccountChange change, detail::Runtime& runtime, std::string what, DataCopy::Step pack,
+                 DataCopy::Step unpack) {
+  change.log.info("Hosting", "{}: {}", change.folder, what);
+  DataCopy copy(change, pack, std::move(unpack));
+  while (!copy.error()) co_await Sleep(runtime, copy_poll_interval);
+  if (const std::string error = copy.error().value_or(""); !error.empty())
+    throw std::runtime_error(what + " failed: " + error);
+}
+
+void warn_of_other_ports(const AccountChange& change) {
   std::error_code error;
-  for (fs::directory_iterator node(fs::path(start.policy.folder).parent_path(), error), end;
+  for (fs::directory_iterator node(fs::path(change.policy.folder).parent_path(), error), end;
        !error && node != end; node.increment(error)) {
-    const std::string other = read_text(node->path() / AccountRecord::folder_name / start.service);
-    if (!other.empty() && node->path() != start.policy.folder)
-      start.log.warn("Hosting",
-                     "{}: its account and data depend on the node's port, so it does not get its data in {}; "
-                     "to use that, start the node with --port {}, or copy the files as root",
-                     start.service, other.substr(0, other.find('\n')), node->path().filename().native());
+    const std::string other = read_text(node->path() / AccountRecord::folder_name / change.folder);
+    if (!other.empty() && node->path() != change.policy.folder)
+      change.log.warn(
+          "Hosting",
+          "{}: its account and data depend on the node's port, so it does not get its data in {}; "
+          "to use that, start the node with --port {}, or copy the files as root",
+          change.folder, other.substr(0, other.find('\n')), node->path().filename().native());
   }
 }
 
 }  // namespace
-
-bool AccountRecord::exists() const {
-  return !policy_.folder.empty() && (::access(path().c_str(), F_OK) == 0 || errno != ENOENT);
-}
-
-std::string AccountRecord::own_data() const {
-  return launcher::names_of({.port = policy_.port, .service = service_}).state_folder;
-}
-
-std::string AccountRecord::old_data() const { return policy_.folder + "/data/" + service_; }
-
-bool AccountRecord::is_copying() const { return ::access(copy_path().c_str(), F_OK) == 0; }
-
-Result<std::string> AccountRecord::begin_copy() const {
-  if (std::string name = read_text(copy_path()); !name.empty()) return name;
-  std::string name = std::to_string(SystemRandom().next());
-  if (auto written = write_record_file(copy_path(), name); !written) return fail(written.error());
-  return name;
-}
-
-Result<void> AccountRecord::write() const {
-  if (auto written = write_record_file(path(), own_data() + '\n'); !written) return written;
-  if (::unlink(copy_path().c_str()) != 0 && errno != ENOENT) return system_failure(copy_path(), "unlink");
-  return {};
-}
-
-Result<void> AccountRecord::retire() const {
-  if (::rename(path().c_str(), (path() + ".former").c_str()) != 0) return system_failure(path(), "rename");
-  return {};
-}
-
-bool has_data(const std::string& folder) {
-  std::error_code error;
-  return !fs::is_empty(folder, error) && error != std::errc::no_such_file_or_directory;
-}
 
 HostingResult<std::chrono::milliseconds> time_for_copy(const AccountRecord& record) {
   const std::string folder = record.old_data();
@@ -201,19 +199,42 @@ HostingResult<std::chrono::milliseconds> time_for_copy(const AccountRecord& reco
   return least_copy_time + files * copy_time_per_file + (bytes >> 20) * copy_time_per_mib;
 }
 
-Task<> start_first_time(FirstStart start, detail::Runtime& runtime, Task<> initialize) {
-  const AccountRecord record(start.policy, start.service);
-  warn_of_other_ports(start);
+Task<> start_in_own_account(AccountChange change, detail::Runtime& runtime, Task<> initialize) {
+  const AccountRecord record(change.policy, change.folder, change.name);
+  warn_of_other_ports(change);
   if (!record.exists() && (has_data(runtime.data_dir()) || record.is_copying())) {
-    const std::string what = fmt::format("copying {} to {}", record.old_data(), record.own_data());
-    start.log.info("Hosting", "{}: {}", start.service, what);
-    DataCopy copy(start, record);
-    while (!copy.error()) co_await Sleep(runtime, copy_poll_interval);
-    if (const std::string error = copy.error().value_or(""); !error.empty())
-      throw std::runtime_error(what + " failed: " + error);
+    const Result<std::string> copy = record.begin_copy();
+    if (!copy) throw std::runtime_error(copy.error().message());
+    DataCopy::Step pack{.argv = pack_command(record.old_data(), record.own_data())};
+    DataCopy::Step unpack{.argv = {"sh", "-c", copy_script, "sh", *copy}, .is_in_unit = true};
+    unpack.complete = [](ChildSpec& spec, const AccountFolders& folders) {
+      spec.argv.insert(spec.argv.end(), {folders.data, folders.cache});
+    };
+    co_await copy_data(change, runtime, fmt::format("copying {} to {}", record.old_data(), record.own_data()),
+                       std::move(pack), std::move(unpack));
   }
   co_await std::move(initialize);
   if (auto written = record.write(); !written) throw std::runtime_error(written.error().message());
+  if (change.policy.inherited) change.policy.inherited->forget(change.folder, change.version);
+}
+
+Task<> start_in_node_account(AccountChange change, detail::Runtime& runtime, Task<> initialize) {
+  const AccountRecord record(change.policy, change.folder, change.name);
+  const bool is_needed = record.exists();  // a version that was offered earlier may have done it meanwhile
+  const std::string copy = std::to_string(SystemRandom().next());
+  if (is_needed) {
+    DataCopy::Step pack{.argv = {"sh", "-c", pack_script, "sh", copy}, .is_in_unit = true};
+    pack.complete = [to = record.old_data()](ChildSpec& spec, const AccountFolders& folders) {
+      spec.argv.push_back(folders.cache);
+      std::ranges::move(pack_command(folders.data, to), std::back_inserter(spec.argv));
+    };
+    DataCopy::Step unpack{.argv = {"sh", "-c", return_script, "sh", record.old_data()}};
+    co_await copy_data(change, runtime, fmt::format("copying {} to {}", record.own_data(), record.old_data()),
+                       std::move(pack), std::move(unpack));
+  }
+  co_await std::move(initialize);
+  if (!is_needed) co_return;
+  if (auto retired = record.retire(copy); !retired) throw std::runtime_error(retired.error().message());
 }
 
 }  // namespace p2p

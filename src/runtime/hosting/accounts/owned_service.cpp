@@ -14,7 +14,7 @@ namespace p2p {
 
 std::string obstacle_to_owner(const ServiceSettings& settings) {
   if (!settings.process.asks_for_account())
-    return "it would run under the node's account; set `isolation = \"auto\"` in its service.toml";
+    return "it would run under the node's account; deploy it without `isolation` in its service.toml";
   if (!settings.process.env.empty())
     return "its top-level `env` would give it the node's environment; use `vars` in its service.toml instead";
   if (!settings.process.program && settings.role != Role::viewer)

@@ -13,7 +13,7 @@
 #include "base/files/staged_file.hpp"
 #include "base/files/unique_fd.hpp"
 #include "base/json/json.hpp"
-#include "hosting/accounts/account_data.hpp"
+#include "hosting/accounts/account_record.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/processes/python_environment.hpp"
 #include "hosting/settings/service_toml.hpp"

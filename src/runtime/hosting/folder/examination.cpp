@@ -51,13 +51,6 @@ std::set<std::string> folders_used(const std::vector<std::string>& files, const 
   return used;
 }
 
-/// One digest for the code and service.toml.
-std::string content_of(const std::string& code, const ServiceSettings& settings) {
-  if (settings.hash.empty()) return code;
-  const Digest digest = sha256(code + '\n' + settings.hash);
-  return hex(as_text(digest));
-}
-
 /// Of the files in the folder that make up the program. What may differ between machines does not count: service.toml,
 /// the compiler, installed packages.
 std::string digest_of_program(const Snapshot& snapshot, const std::string& folder) {
@@ -319,6 +312,20 @@ ExaminationResult examine_sources(const ExaminationRequest& request, const Servi
   return done;
 }
 
+/// A C++ service with the settings of a process gets one, so that no limit is silently ignored.
+HostingResult<void> place_library(ServiceSettings& settings, ProcessSettings in_node) {
+  in_node.isolation = settings.process.isolation;
+  if (settings.process.own_process || settings.process == in_node) return {};
+  if (settings.process.isolation == Isolation::shared)
+    return failed_step(
+        "settings",
+        "the keys `limits`, `env`, `start` and `python` apply only to a service that runs in its "
+        "own process; remove them, or `isolation = \"in_process\"`",
+        settings.file);
+  settings.process.own_process = true;
+  return {};
+}
+
 ExaminationResult examine_program(const ExaminationRequest& request, const ServiceAccount& account,
                                   ServiceSettings settings, Snapshot files_so_far) {
   const FolderListing& listing = request.listing;
@@ -334,17 +341,10 @@ ExaminationResult examine_program(const ExaminationRequest& request, const Servi
   if (!source) return failed(std::move(source.error()));
   if (source->kind == ServiceSource::Kind::python)
     return examine_script(request, account, source->kind, std::move(settings), std::move(files_so_far));
-  const bool in_node = !settings.process.own_process;
   ProcessSettings allowed;
   allowed.promotes_late_calls = settings.process.promotes_late_calls;
-  if (in_node && settings.process != allowed)  // do not silently ignore a limit
-    return failed({"settings",
-                   "the keys `limits`, `env`, `start` and `python` apply only to a service that runs in its "
-                   "own process; add `isolation = \"process\"` or remove them",
-                   settings.file,
-                   0,
-                   0,
-                   {}});
+  if (const HostingResult<void> placed = place_library(settings, allowed); !placed)
+    return failed(placed.error());
   const std::string misnamed = misnamed_files_text(listing.files);
   const std::string too_deep = folder_too_deep(listing.name, listing.files);
   if (source->kind == ServiceSource::Kind::none && !too_deep.empty())
@@ -378,13 +378,18 @@ ExaminationResult examine_program(const ExaminationRequest& request, const Servi
 }
 
 HostingResult<ServiceAccount> account_for(const ExaminationRequest& request, Isolation asked) {
+  const std::string& name = request.listing.name;
+  ServiceAccount account;
+  if (request.accounts.inherited) account.version = installed_version(request.services_dir, name);
   const auto choice =
-      choose_account(asked, request.accounts, find_account_facts(request.accounts, request.listing.name));
+      choose_account(asked, request.accounts, find_account_facts(request.accounts, name, account.version));
   if (!choice) return failed_step(choice.error());
-  if (!choice->is_own) return ServiceAccount{.why_shared = choice->why_shared};
+  account.choice = *choice;
+  if (!choice->is_own) return account;
   auto package = pack_service(request.accounts, request.services_dir, request.listing);
   if (!package) return failed_step(package.error());
-  return ServiceAccount{.own = *std::move(package)};
+  account.own = *std::move(package);
+  return account;
 }
 
 ExaminationResult with_account(ExaminationResult done, ServiceAccount account) {
@@ -420,14 +425,16 @@ ExaminationResult examine_all(ExaminationRequest request) {
   const auto account = account_for(request, settings.process.isolation);
   if (!account) {
     ExaminationResult done = failed(account.error());
-    done.lacks_launcher = settings.process.program && can_have_units(request.accounts) && !had_launcher;
+    done.lacks_launcher = can_have_units(request.accounts) && !had_launcher;
     return done;
   }
   if (account->own) {
-    const auto time = time_for_copy(AccountRecord(request.accounts, listing.name));
+    if (const auto settled = settle_on_own_account(settings); !settled) return failed(settled.error());
+    const auto time = time_for_copy(AccountRecord(request.accounts, listing.name, request.known_name));
     if (!time) return failed(time.error());
     settings.start += *time;
   }
+  if (account->choice.returns_data) settings.start += time_for_return;
   // Its unit has a copy of the folder, so it sees other files than code only after a new start.
   if (account->digest() != request.known_package) request.known_code.clear();
   return with_account(examine_program(request, *account, std::move(settings), std::move(files_so_far)),
@@ -478,6 +485,12 @@ ExaminationResult failed_build(const PreparedBuild& build, const CompileResult& 
 }
 
 }  // namespace
+
+std::string content_of(const std::string& code, const ServiceSettings& settings) {
+  if (settings.hash.empty()) return code;
+  const Digest digest = sha256(code + '\n' + settings.hash);
+  return hex(as_text(digest));
+}
 
 ExaminationResult examine(const ExaminationRequest& request) {
   ExaminationResult done = examine_all(request);

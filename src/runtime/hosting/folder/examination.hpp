@@ -35,12 +35,14 @@ struct ExaminationRequest {
   std::string search_path{}, environments{};  ///< PATH for finding python; folder of the virtual environments
   AccountPolicy accounts{};
   std::string known_package{};  ///< AccountPackage::digest of the version that was loaded last
+  std::string known_name{};     ///< of the service, if a version has been loaded
 };
 
 /// Under which account the examined version runs.
 struct ServiceAccount {
   std::optional<AccountPackage> own{};  ///< none: the node's
-  std::string why_shared{};
+  AccountChoice choice{};
+  std::string version{};  ///< as in InheritedAccounts
 
   [[nodiscard]] std::string digest() const { return own ? own->digest : std::string(); }
 };
@@ -100,6 +102,8 @@ struct ExaminationResult {
   }
 };
 
+/// One digest for the code and service.toml.
+[[nodiscard]] std::string content_of(const std::string& code, const ServiceSettings& settings);
 [[nodiscard]] ExaminationResult examine(const ExaminationRequest& request);
 /// Why the virtual environment could not be created, with its log; none on success.
 [[nodiscard]] std::optional<FailureReason> environment_error(const BuildStore& store,

@@ -22,7 +22,7 @@ Value read_deployment_mark(const UniqueFd& services, const std::string& path) {
 
 }  // namespace
 
-std::string marked_package(const UniqueFd& services, const std::string& name) {
+MarkedVersions marked_versions(const UniqueFd& services, const std::string& name) {
   struct stat folder{};
   if (::fstatat(services.get(), name.c_str(), &folder, AT_SYMLINK_NOFOLLOW) != 0) return {};
   Value mark;
@@ -32,7 +32,16 @@ std::string marked_package(const UniqueFd& services, const std::string& name) {
   // The mark of a folder that was replaced by hand, or duplicated under another name, does not count.
   if (!inode.is_null() && inode != Value(std::to_string(folder.st_ino))) return {};
   if (mark["service"] != Value(name) || !package.is_string()) return {};
-  return is_package_hash(package.as_string()) ? package.as_string() : std::string();
+  if (!is_package_hash(package.as_string())) return {};
+  MarkedVersions marked{.package = package.as_string(), .is_by_hand = mark["by_hand"] == Value(true)};
+  if (const Value& previous = mark["previous"]; previous.is_array())
+    for (const Value& hash : previous.as_array())
+      if (hash.is_string() && is_package_hash(hash.as_string())) marked.previous.push_back(hash.as_string());
+  return marked;
+}
+
+std::string marked_package(const UniqueFd& services, const std::string& name) {
+  return marked_versions(services, name).package;
 }
 
 }  // namespace p2p

@@ -28,6 +28,7 @@
 #include "hosting/lint/describing_child.hpp"
 #include "hosting/lint/lint_program.hpp"
 #include "hosting/lint/lint_warnings.hpp"
+#include "hosting/settings/account_obstacle.hpp"
 #include "hosting/settings/misplaced_settings.hpp"
 #include "hosting/settings/service_toml.hpp"
 #include "hosting/settings/vars_toml.hpp"
@@ -117,6 +118,9 @@ class Linter {
   void check_program() {
     if (!read_settings()) return;
     for (const std::string& text : misplaced_settings(settings_)) warn(text, shown(settings_.file));
+    if (const auto obstacle = obstacle_to_own_account(settings_);
+        obstacle && settings_.process.isolation == Isolation::unstated)
+      warn("an installed node would refuse this service: " + obstacle->text, shown(settings_.file));
     for (const std::string& text : untyped_var_warnings(settings_)) warn(text, shown(settings_.file));
     for (const MisnamedFile& file : misnamed_files(listing_.files, !listing_.is_program))
       warn(file.text(), shown(name_ + '/' + file.name));

@@ -4,6 +4,7 @@
 
 #include "hosting/accounts/account_choice.hpp"
 #include "hosting/accounts/owned_service.hpp"
+#include "hosting/settings/account_obstacle.hpp"
 
 namespace p2p {
 

@@ -19,9 +19,10 @@ namespace p2p {
   warn_if(settings.vars.empty() && settings.config["vars"].is_object(), "vars");
   warn_if(settings.events.empty() && settings.config["events"].is_object(), "events");
   const Value& isolation = settings.config["isolation"];
-  warn_if(
-      !settings.process.asks_for_account() && (isolation == Value("account") || isolation == Value("auto")),
-      "isolation");
+  warn_if(settings.process.isolation == Isolation::unstated &&
+              (isolation == Value("account") || isolation == Value("auto") || isolation == Value("process") ||
+               isolation == Value("in_process")),
+          "isolation");
   return warnings;
 }
 

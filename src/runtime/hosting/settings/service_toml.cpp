@@ -8,10 +8,10 @@
 #include <p2p/detail/declaration.hpp>
 
 #include "base/secrets/digest.hpp"
-#include "hosting/accounts/account_choice.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/impl/program_toml.hpp"
 #include "hosting/impl/toml_reader.hpp"
+#include "hosting/settings/account_obstacle.hpp"
 #include "hosting/settings/vars_toml.hpp"
 #include "model/event_name.hpp"
 
@@ -236,33 +236,22 @@ void read_isolation(TomlReader& reader, const Node& node, const std::string& pat
   static constexpr std::string_view names[] = {"in_process", "process", "account", "auto"};
   const std::string_view name = names[reader.choice(node, path, names)];
   into.process.own_process = name != "in_process";
-  if (name == "process") into.process.isolation = Isolation::shared;
+  if (name == "process" || name == "in_process") into.process.isolation = Isolation::shared;
   if (name == "account") into.process.isolation = Isolation::account;
   if (name == "auto") into.process.isolation = Isolation::automatic;
 }
 
+/// Without `isolation`, the account depends on the node, which checks the same when it has chosen one.
 void check_account_keys(TomlReader& reader, const Node& file, const ServiceSettings& settings) {
-  if (!settings.process.asks_for_account()) {
-    const Node* limits = file.find("limits");
-    if (const Node* tasks = limits == nullptr ? nullptr : limits->find("tasks"))
-      reader.add_error(tasks->key_position,
-                       "limits.tasks: applies only to a service with its own account; set `isolation = "
-                       "\"auto\"`, or use limits.processes");
-    return;
-  }
-  for (const std::string& name : settings.process.env)
-    if (is_credential_of_node(name))
-      reader.add_error(
-          file.find("env")->value_position,
-          "env: " + name + " may hold a credential of the node; give the service its own value in [vars]");
-  if (settings.role == Role::admin)
-    reader.add_error(file.find("role")->value_position,
-                     "role: \"admin\" would let the service run commands as the node; remove `role`, or set "
-                     "`isolation = \"process\"`");
-  if (settings.process.manual)
-    reader.add_error(file.find("start")->value_position,
-                     "start: a process that you start manually cannot have its own account; remove `start`, "
-                     "or set `isolation = \"process\"`");
+  const Node* limits = file.find("limits");
+  if (const Node* tasks = limits == nullptr ? nullptr : limits->find("tasks");
+      tasks != nullptr && settings.process.isolation == Isolation::shared)
+    reader.add_error(tasks->key_position,
+                     "limits.tasks: applies only to a service with its own account; remove `isolation`, or "
+                     "use limits.processes");
+  if (const auto obstacle = obstacle_to_own_account(settings);
+      obstacle && settings.process.asks_for_account())
+    reader.add_error(file.find(obstacle->key)->value_position, obstacle->text);
 }
 
 void check_nodejs_keys(TomlReader& reader, const Node& file) {

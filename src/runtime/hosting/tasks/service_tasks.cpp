@@ -10,7 +10,7 @@
 #include "base/json/json.hpp"
 #include "base/threads/pool_job.hpp"
 #include "host/task_runner.hpp"
-#include "hosting/accounts/account_data.hpp"
+#include "hosting/accounts/account_record.hpp"
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/folder/remove_tree.hpp"
 #include "hosting/processes/pip_task.hpp"

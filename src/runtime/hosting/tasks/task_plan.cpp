@@ -4,7 +4,7 @@
 
 #include "archive/package.hpp"
 #include "base/files/read_text.hpp"
-#include "hosting/accounts/account_data.hpp"
+#include "hosting/accounts/account_record.hpp"
 #include "hosting/processes/pip_task.hpp"
 #include "hosting/settings/service_toml.hpp"
 
@@ -38,6 +38,13 @@ bool has_unmoved_data(const TaskSource& source) {
   return !record.exists() && has_data(AccountRecord(source.accounts, source.name).old_data());
 }
 
+AccountFacts account_facts_of(const TaskSource& source) {
+  const bool may_be_inherited = source.is_installed && source.accounts.inherited;
+  return find_account_facts(
+      source.accounts, source.service,
+      may_be_inherited ? installed_version(source.accounts.services_dir, source.service) : "");
+}
+
 /// The task goes where the data is. If there is none yet, it goes where the service will look for it.
 HostingResult<TaskPlan> plan_for_data(const TaskSource& source, const FolderListing& listing) {
   TaskPlan plan;
@@ -45,9 +52,9 @@ HostingResult<TaskPlan> plan_for_data(const TaskSource& source, const FolderList
   if (listing.has_program())
     if (auto settings = read_task_settings(source, listing)) plan.installed = *std::move(settings);
   if (has_unmoved_data(source)) return plan;
-  const AccountFacts facts = find_account_facts(source.accounts, source.service);
+  const AccountFacts facts = account_facts_of(source);
   Isolation asked = Isolation::automatic;
-  if (!listing.has_program() && source.deployed_isolation) {
+  if (facts.record.empty() && !listing.has_program() && source.deployed_isolation) {
     asked = *source.deployed_isolation;
   } else if (facts.record.empty()) {
     if (!listing.has_program())
@@ -62,6 +69,7 @@ HostingResult<TaskPlan> plan_for_data(const TaskSource& source, const FolderList
   const auto choice = choose_account(asked, source.accounts, facts);
   if (!choice) return failed_step(choice.error());
   plan.has_own_account = choice->is_own;
+  if (choice->is_own && plan.installed && !settle_on_own_account(*plan.installed)) plan.installed.reset();
   return plan;
 }
 
@@ -102,13 +110,19 @@ HostingResult<void> plan_task_files(const TaskSource& source, const FolderListin
 HostingResult<TaskPlan> plan_with_files(const TaskSource& source, const FolderListing& listing) {
   auto settings = read_task_settings(source, listing);
   if (!settings) return failed_step(settings.error());
-  const auto choice = choose_account(settings->process.isolation, source.accounts,
-                                     find_account_facts(source.accounts, source.service));
+  const auto choice = choose_account(settings->process.isolation, source.accounts, account_facts_of(source));
   if (!choice) return failed_step(choice.error());
   if (choice->is_own && has_unmoved_data(source))
     return failed_step("account",
                        "its data has not been moved to its own account yet; let the service start under that "
                        "account first");
+  if (choice->returns_data)
+    return failed_step(
+        "account",
+        "its data has not been moved back to the node's account yet; let the service start under "
+        "that account first");
+  if (auto settled = choice->is_own ? settle_on_own_account(*settings) : HostingResult<void>(); !settled)
+    return failed_step(settled.error());
   TaskPlan plan{.has_own_account = choice->is_own,
                 .settings = *settings,
                 .kind = kind_of_task_files(*settings, listing)};

@@ -75,14 +75,10 @@ std::string root_socket_text() {
 
 void check_launcher(DoctorReport& report) {
   if (::access(launcher::socket_path, F_OK) == 0)
-    return report.ok("launcher", R"(on: a service with isolation = "auto" gets its own account)");
-  if (is_launcher_enabled() ||
-      read_text("/etc/passwd").contains(fmt::format("\n{}", launcher::account_prefix)))
-    return report.warn("launcher",
-                       "off: services with their own accounts cannot start, restart or be updated",
-                       launcher::enable_command);
-  report.ok("launcher", fmt::format("off: services cannot get their own accounts; to allow it, run: {}",
-                                    launcher::enable_command));
+    return report.ok("launcher", "on: each service gets its own account");
+  report.warn("launcher",
+              "off: services cannot start, restart or be updated, unless they share the node's account",
+              launcher::enable_command);
 }
 
 std::string secret_credential() {

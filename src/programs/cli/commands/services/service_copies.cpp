@@ -147,20 +147,8 @@ std::string copy_accounts_text(const Value& service) {
   return text;
 }
 
-std::string sharing_services_text(const Value& list) {
-  std::vector<std::string> names;
-  for (const Value& row : listed_items(list["services"])) {
-    const Value& sharing = row["sharing_account"];
-    if (sharing.is_null() || sharing == Value(0)) continue;
-    names.push_back(cell_text(row["name"]));
-    if (sharing != row["total"])
-      names.back() += fmt::format(" ({} of {} copies)", cell_text(sharing), cell_text(row["total"]));
-  }
-  return names.empty() ? "" : fmt::format("sharing the node's account: {}\n", fmt::join(names, ", "));
-}
-
 std::string service_totals_summary(const Value& list) {
-  return sharing_services_text(list) + service_list.summary(list) + string_or_empty(list["unreported"]);
+  return service_list.summary(list) + string_or_empty(list["unreported"]);
 }
 
 }  // namespace

@@ -68,8 +68,9 @@ Result<void> install_archive(CliContext& cli) {
 /// Root keeps it off by masking it.
 Result<void> enable_launcher(CliContext& cli) {
   if (systemctl({"show", "--property=LoadState", launcher::socket_unit}).value_or("").contains("masked")) {
-    cli.terminal.note(fmt::format("{} is masked, so services cannot have their own accounts here\n",
-                                  launcher::socket_unit));
+    cli.terminal.note(
+        fmt::format("{} is masked, so only services that ask for the node's account can run here\n",
+                    launcher::socket_unit));
     return {};
   }
   if (auto enabled = systemctl({"enable", "--now", launcher::socket_unit}); !enabled)

@@ -1,0 +1,65 @@
+// InheritedAccounts: the versions of services that ran under the node's account before the upgrade from release 1.5.0. They
+// keep that account until they are deployed again (docs/adr/0091-every-service-has-its-own-account.md).
+//
+// A version is the hash of its package, or `by_hand`. The file has a line "SERVICE VERSION" for each, followed by " renewed"
+// while a rollout tries that version under its own account.
+//
+// Threads: any.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace p2p {
+
+/// How far the rollout is that deploys a service again, as one node sees it.
+enum class Renewal : std::uint8_t { none, begun, succeeded, undone };
+
+class InheritedAccounts {
+ public:
+  static constexpr const char* by_hand = "by-hand";
+
+  /// `save` gets the text of the file after each change.
+  InheritedAccounts(std::string_view text, std::function<void(const std::string&)> save);
+
+  [[nodiscard]] bool keeps_account(const std::string& service, const std::string& version) const;
+  [[nodiscard]] bool is_being_renewed(const std::string& service) const;
+  [[nodiscard]] std::set<std::string> services() const;
+
+  /// A rollout brings this version, so it gets its own account for now. False if it had no other.
+  bool begin_renewal(const std::string& service, const std::string& version);
+  /// The rollout has succeeded.
+  void confirm_renewal(const std::string& service);
+  /// The rollout is being rolled back. False if it had renewed nothing.
+  bool undo_renewal(const std::string& service);
+  /// The version has left the node's account in another way, or has been removed. One that is being renewed stays.
+  void forget(const std::string& service, const std::string& version);
+
+ private:
+  enum class State { kept, renewed };
+  using Key = std::pair<std::string, std::string>;  // service and version
+
+  void save() const;
+
+  mutable std::mutex mutex_;
+  std::map<Key, State> versions_;
+  std::function<void(const std::string&)> save_;
+};
+
+struct AccountPolicy;
+class Log;
+
+/// Reads the file. A node that has run before and lacks it has been upgraded, so the services that it has are inherited.
+[[nodiscard]] std::shared_ptr<InheritedAccounts> open_inherited_accounts(const AccountPolicy& policy,
+                                                                         Log& log);
+/// The version in the service's folder. Reads the disk.
+[[nodiscard]] std::string installed_version(const std::string& services_dir, const std::string& service);
+
+}  // namespace p2p

@@ -1,0 +1,106 @@
+// The part of ServicesFolder for services that change their account.
+#include <fmt/format.h>
+
+#include "hosting/accounts/account_data.hpp"
+#include "hosting/services_folder.hpp"
+
+namespace p2p {
+namespace {
+
+/// The name decides whose calls, variables, store and events a process gets, and the process states it:
+///
+///  1. An attacker takes over `shop`, and changes a Python package in the cache of its account.
+///  2. At its next start, the process calls itself `billing`.
+///
+/// So a service keeps the name of its first start under its account. An owner's service has that of its folder.
+HostingResult<void> check_name_in_account(const AccountPolicy& policy, const std::string& folder,
+                                          const std::string& name) {
+  if (name == folder) return {};
+  if (is_account_required(policy, folder))
+    return failed_step("account",
+                       fmt::format("it calls itself {:.64}, but a service that an owner has deployed "
+                                   "must have the name of its folder, {}; change its SERVICE_NAME",
+                                   name, folder));
+  const std::string first = AccountRecord(policy, folder).first_name();
+  if (first.empty() || first == name) return {};
+  return failed_step("account",
+                     fmt::format("it calls itself {0:.64}, but its account belongs to the service "
+                                 "{1}; keep that name, or deploy it as a new service with --name {0:.64}",
+                                 name, first));
+}
+
+}  // namespace
+
+HostingResult<void> ServicesFolder::enter_account(const std::string& folder, ExaminationResult& result,
+                                                  ServiceInstance& instance) {
+  if (auto allowed = check_name_in_account(settings_.accounts, folder, instance.name()); !allowed)
+    return allowed;
+  const AccountRecord record(settings_.accounts, folder, instance.name());
+  if (record.exists()) {
+    const Result<void> written = record.first_name().empty() ? record.write() : Result<void>();
+    if (!written) return failed_step("account", written.error().message());
+    return {};
+  }
+  // The old version must not write during or after the copy.
+  if (!result.settings.process.program &&  // see ServiceInstance::around_initialize
+      (has_data(record.old_data()) || result.settings.reload == ReloadMode::overlap))
+    result.settings.reload = ReloadMode::stop_first;
+  instance.around_initialize = std::bind_front(
+      &start_in_own_account,
+      AccountChange{loop_, log_, settings_.accounts, folder, instance.name(), result.account.version});
+  const ServiceSlot* const slot = registry_.find_folder(folder);
+  instance.has_same_code =
+      slot != nullptr && slot->running != nullptr && !result.settings.process.program &&
+      slot->running->instance().content_hash() == content_of(result.code, slot->running->settings());
+  return {};
+}
+
+void ServicesFolder::leave_account(const std::string& folder, ExaminationResult& result,
+                                   ServiceInstance& instance) {
+  if (result.account.choice.returns_data) {
+    if (!result.settings.process.program) result.settings.reload = ReloadMode::stop_first;
+    instance.around_initialize = std::bind_front(
+        &start_in_node_account, AccountChange{loop_, log_, settings_.accounts, folder, instance.name()});
+    return;
+  }
+  const AccountRecord record(settings_.accounts, folder);
+  if (!record.exists() || !is_account_required(settings_.accounts, folder)) return;
+  log_.warn(
+      "Hosting",
+      "{}: gets the node's account, and an empty data_dir; what an owner's version has written stays in {}",
+      folder, record.own_data());
+  if (const auto retired = record.retire(); !retired)
+    log_.error("Hosting", "{}: {}", folder, retired.error().message());
+}
+
+bool ServicesFolder::shares_inherited_account(const std::string& folder) const {
+  const auto found = folders_.find(folder);
+  const ServiceSlot* const slot = registry_.find_folder(folder);
+  if (found == folders_.end() || slot == nullptr || slot->running == nullptr) return false;
+  return found->second->is_inherited && slot->running->instance().confinement().account.empty();
+}
+
+std::vector<std::string> ServicesFolder::inherited_services() const {
+  std::vector<std::string> names;
+  for (const auto& [name, at] : folders_)
+    if (shares_inherited_account(name)) names.push_back(name);
+  return names;
+}
+
+bool ServicesFolder::follow_renewal(const std::string& folder, Renewal step, const std::string& package) {
+  InheritedAccounts* const inherited = settings_.accounts.inherited.get();
+  if (inherited == nullptr || step == Renewal::none) return false;
+  if (step == Renewal::undone) return inherited->undo_renewal(folder);
+  if (step == Renewal::succeeded) {
+    inherited->confirm_renewal(folder);
+    return false;
+  }
+  const bool is_by_hand = inherited->begin_renewal(folder, InheritedAccounts::by_hand);
+  return inherited->begin_renewal(folder, package) || is_by_hand;
+}
+
+bool ServicesFolder::is_renewing(const std::string& folder) const {
+  return settings_.accounts.inherited && settings_.accounts.inherited->is_being_renewed(folder);
+}
+
+}  // namespace p2p
