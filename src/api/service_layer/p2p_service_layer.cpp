@@ -8,7 +8,7 @@
 #include "model/may_have_run.hpp"
 #include "model/rights.hpp"
 #include "service_layer/http/dry_run_guard.hpp"
-#include "service_layer/http/gzip.hpp"
+#include "service_layer/http/keyed_request.hpp"
 #include "service_layer/http/request_rate.hpp"
 #include "service_layer/http/writer_forwarding.hpp"
 #include "service_layer/lists/where.hpp"
@@ -127,8 +127,9 @@ void P2PServiceLayer::on_request(const HttpRequest& http, HttpExchange& exchange
   if (!authorize(request, exchange) || !body_is_readable(request, exchange)) return;
   if (request.route->query.empty() && !request.http.query.empty() && !parse_query(api_, request, exchange))
     return;
-  if (request.headers.idempotency_key_given && request.http.method == "POST")
-    return run_idempotent(request, exchange);
+  if (request.headers.idempotency_key_given && request.http.method == "POST" &&
+      request.route->accepts_idempotency_key)
+    return run_keyed_request(api_, key_claims_, request, exchange);
   request.route->handler(api_, request, exchange);
 }
 
@@ -149,39 +150,6 @@ bool P2PServiceLayer::respond_options(const Request& request, HttpExchange& exch
   if (verbs.empty()) return false;
   exchange.respond({.status = 204, .content_type = {}, .headers = "Allow: " + verbs + ", OPTIONS\r\n"});
   return true;
-}
-
-void P2PServiceLayer::run_idempotent(const Request& request, HttpExchange& exchange) {
-  if (!request.route->accepts_idempotency_key) return request.route->handler(api_, request, exchange);
-  const std::string_view key = request.headers.idempotency_key;
-  if (request.headers.idempotency_key_repeated)
-    return respond_error(api_, request, exchange,
-                         Error(Errc::invalid_request, "Idempotency-Key: sent more than once"));
-  if (!Idempotency::is_key(key))
-    return respond_error(
-        api_, request, exchange,
-        Error(Errc::invalid_request, "Idempotency-Key: expected 1 to 64 visible ASCII characters"));
-  Sha256 request_digest;
-  for (const auto part : {request.http.target, request.headers.target, request.headers.timeout,
-                          request.headers.accept, request.http.body})
-    request_digest.add(std::to_string(part.size())).add(":").add(part);
-  // A replay checks no rights of the method, so the user's token with fewer rights must not get the response.
-  request_digest.add(role_name(request.caller->role));
-  request_digest.add(std::to_string(request.caller->user_id));
-  for (const Scope& scope : request.caller->scopes) request_digest.add(" ").add(scope.text);
-  const bool gzip_accepted = accepts_gzip(request.headers.accept_encoding);
-  const auto outcome =
-      api_.idempotency.begin(request.caller->subject, key, request_digest.finish(), exchange, gzip_accepted);
-  if (outcome.recorder != nullptr) {
-    Request plain = request;  // not compressed: the kept response must suit all clients
-    plain.headers.accept_encoding = {};
-    return request.route->handler(api_, plain, *outcome.recorder);
-  }
-  if (outcome.replay == nullptr && outcome.error.code() == Errc::overloaded)
-    ++api_.limit_hits.idempotency_keys;
-  if (outcome.replay == nullptr) return respond_error(api_, request, exchange, outcome.error);
-  record_response(api_, request.route, outcome.replay->status, request.trace, "again", request.started);
-  respond_maybe_gzipped(exchange, gzip_accepted, *outcome.replay);
 }
 
 /// The check is for web pages, and no browser connects to a Unix socket.

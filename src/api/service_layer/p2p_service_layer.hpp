@@ -15,6 +15,8 @@
 
 namespace p2p {
 
+class KeyClaims;
+
 class P2PServiceLayer final : public HttpHandler {
  public:
   P2PServiceLayer(ApiSettings settings, RPCMethods& rpc, CallRunner& runner, Authenticator& authenticator,
@@ -25,6 +27,8 @@ class P2PServiceLayer final : public HttpHandler {
 
   /// For new requests.
   void set_limits(const json::Limits& json, std::size_t body);
+  /// On the main loop, before the first request. Null, as in local mode: idempotency keys stay with this node.
+  void use_key_claims(KeyClaims* claims) noexcept { key_claims_ = claims; }
 
   void on_request(const HttpRequest& request, HttpExchange& exchange) override;
   [[nodiscard]] std::size_t body_limit(const HttpRequest& head) override;
@@ -49,13 +53,13 @@ class P2PServiceLayer final : public HttpHandler {
   /// Refuses tokens in the URL on every route: URLs end up in the logs of proxies.
   [[nodiscard]] bool query_is_safe(const Request& request, HttpExchange& exchange);
   [[nodiscard]] bool authorize(Request& request, HttpExchange& exchange);
-  void run_idempotent(const Request& request, HttpExchange& exchange);
   [[nodiscard]] bool body_is_readable(const Request& request, HttpExchange& exchange);
   [[nodiscard]] Result<CallerPtr> authenticate(const Request& request);
 
   ApiContext api_;
   RouteTable routes_;
   TraceIds trace_ids_;
+  KeyClaims* key_claims_ = nullptr;
   std::string last_allowed_host_;  // the last Host header that was accepted: saves the check next time
 };
 

@@ -20,6 +20,15 @@ Result<StoreRound> commit_as_sole_writer(StoreDatabase& database, WriterRun& run
   return commit_store_round(database, requests, room);
 }
 
+/// The store of keys has its own limits. It takes no room from services, and they take none from it.
+StoreSize size_beside_store(const StoreDatabases& databases, const std::string& name) {
+  if (name == key_store) return {};
+  const StoreSize others = databases.size_of_others(name);
+  const auto keys = databases.states().find(key_store);
+  if (keys == databases.states().end() || !keys->second) return others;
+  return {others.keys - keys->second->size.keys, others.bytes - keys->second->size.bytes};
+}
+
 /// Writes to the disk, and leaves the store as it is.
 Result<void> touch_store(StoreDatabase& database) {
   return database.transact([&]() -> Result<void> {
@@ -148,7 +157,7 @@ void ClusterStores::run_on_document(const StoreRequests& requests, Ended done) {
 
 void ClusterStores::run_on_database(StoreRequests requests, Ended done) {
   const std::string name = requests.front().store;
-  const StoreRoom room{.others = databases_.size_of_others(name),
+  const StoreRoom room{.others = size_beside_store(databases_, name),
                        .marks_absent_keys = files_.records_removals()};
   databases_.run(
       name,
@@ -166,7 +175,7 @@ void ClusterStores::run_on_database(StoreRequests requests, Ended done) {
 
 void ClusterStores::run_in_etcd(StoreRequests requests, Ended done) {
   const std::string name = requests.front().store;
-  StoreRoom room{.others = databases_.size_of_others(name)};
+  StoreRoom room{.others = size_beside_store(databases_, name)};
   if (const Result<void> has_room = etcd_.check_room(); !has_room) room.no_puts = has_room.error();
   databases_.run(
       name,

@@ -3,7 +3,6 @@
 
 #include "service_store/cluster_stores.hpp"
 #include "service_store/store_conversion.hpp"
-#include "state/cluster_keys.hpp"
 
 namespace p2p {
 
@@ -19,6 +18,7 @@ std::string ClusterStores::conversion_obstacle(const std::string& name) const {
   if (const auto failed = unconverted_.find(name);
       failed != unconverted_.end() && node_.clock.now() < failed->second.retry_at)
     return failed->second.why;
+  if (name == key_store) return {};
   const Result<void> permit = check_may_convert_stores(node_);
   return permit ? "" : permit.error().message();
 }
@@ -49,7 +49,7 @@ void ClusterStores::convert(const std::string& name, Job done) {
   };
   // In the turn that has checked the permit, so that no unprepared coordinator joins in between. Only the first raise writes.
   Result<void> ready = load_sqlite();
-  if (ready) ready = raise_format_for_databases(node_.state);
+  if (ready) ready = raise_format_for_store(node_.state, name);
   if (!ready) return ended(ready);
   install_database(name, document(name), std::move(ended));
 }

@@ -1,8 +1,8 @@
 #include "service_store/etcd_entries.hpp"
 
 #include "service_store/etcd_catch_up.hpp"
+#include "service_store/store_conversion.hpp"
 #include "service_store/store_files.hpp"
-#include "state/cluster_keys.hpp"
 
 namespace p2p {
 namespace {
@@ -67,7 +67,7 @@ void EtcdEntries::make_current(const std::string& name, Done done) {
   store.term.clear();
   store.waiting.push_back(std::move(done));
   if (store.waiting.size() > 1) return;
-  if (auto raised = raise_format_for_databases(node_.state); !raised) return end_catching_up(name, raised);
+  if (auto raised = raise_format_for_store(node_.state, name); !raised) return end_catching_up(name, raised);
   EtcdKeys(control_, name)
       .read_head(std::bind_front(&EtcdEntries::take_head, this, name, std::string(control_.term())));
 }

@@ -4,6 +4,8 @@
 #include "model/error_table.hpp"
 #include "service_store/cluster_stores.hpp"
 #include "service_store/local_stores.hpp"
+#include "service_store/request_keys/key_client.hpp"
+#include "service_store/request_keys/key_register.hpp"
 #include "service_store/store_follower.hpp"
 #include "service_store/store_link.hpp"
 #include "service_store/store_marks.hpp"
@@ -15,7 +17,7 @@ namespace {
 class ServiceStoreFeature final : public Feature {
  public:
   ServiceStoreFeature(ServiceStoreContext& node, NodeMethods& methods,
-                      std::unique_ptr<WorkQueue> database_work)
+                      std::unique_ptr<WorkQueue> database_work, RequestKeyHooks key_hooks)
       : node_(node),
         files_(node),
         databases_(node.loop, node.state, std::move(database_work)),
@@ -27,7 +29,10 @@ class ServiceStoreFeature final : public Feature {
         backend_(make_backend()),
         snapshots_(node, databases_, *backend_),
         writer_(node, *backend_, pauses_),
-        link_(node, writer_) {
+        key_register_(node, writer_, files_, std::move(key_hooks.authenticate)),
+        link_(node, writer_, key_register_),
+        key_client_(node, link_) {
+    if (key_hooks.use_claims && node.leadership.is_networked()) key_hooks.use_claims(key_client_);
     node.add_routes(store_routes(writer_, follower_));
     for (const std::string_view method : StoreRequest::methods)
       methods.add(std::string(method), std::bind_front(&ServiceStoreFeature::serve, this, method));
@@ -52,7 +57,10 @@ class ServiceStoreFeature final : public Feature {
     link_.tick();
     snapshots_.tick();
     marks_.tick();
+    key_register_.tick();
+    key_client_.tick();
   }
+  void finish(Job done) override { key_client_.flush(std::move(done)); }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     std::vector<FeatureProblem> all = writer_.problems();
     std::ranges::move(etcd_.problems(), std::back_inserter(all));
@@ -113,15 +121,18 @@ class ServiceStoreFeature final : public Feature {
   const std::unique_ptr<StoreBackend> backend_;
   StoreSnapshots snapshots_;
   StoreWriter writer_;
+  KeyRegister key_register_;
   StoreLink link_;
+  KeyClient key_client_;
   std::map<std::string_view, double> outcomes_;
 };
 
 }  // namespace
 
 Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods,
-                                std::unique_ptr<WorkQueue> database_work) {
-  auto feature = std::make_unique<ServiceStoreFeature>(node, methods, std::move(database_work));
+                                std::unique_ptr<WorkQueue> database_work, RequestKeyHooks key_hooks) {
+  auto feature =
+      std::make_unique<ServiceStoreFeature>(node, methods, std::move(database_work), std::move(key_hooks));
   if (auto loaded = feature->load(); !loaded) return fail(loaded.error());
   return feature;
 }

@@ -6,10 +6,19 @@
 
 namespace p2p {
 
+class KeyClaims;
 class NodeMethods;
+
+/// For the Idempotency-Keys of a cluster, which have a store too.
+struct RequestKeyHooks {
+  std::function<Result<CallerPtr>(std::string_view token)> authenticate{};
+  /// Runs during the installation, except in local mode.
+  std::function<void(KeyClaims&)> use_claims{};
+};
 
 /// `database_work` runs all that uses the stores' databases.
 [[nodiscard]] Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods,
-                                              std::unique_ptr<WorkQueue> database_work);
+                                              std::unique_ptr<WorkQueue> database_work,
+                                              RequestKeyHooks key_hooks = {});
 
 }  // namespace p2p

@@ -12,6 +12,11 @@ Result<void> check_may_convert_stores(ClusterContext& node) {
   return check_format_5(node.leadership, node.peers, node.state);
 }
 
+Result<void> raise_format_for_store(const StateDir& state, std::string_view name, bool is_database) {
+  if (name == key_store) return {};
+  return is_database ? raise_format_for_databases(state) : raise_format_for_copies(state);
+}
+
 Result<void> write_store_database(StoreFolder& folder, const StateDir& state, const std::string& name,
                                   const StoreReplica& document, const std::string& head) {
   std::optional<std::vector<StoreRow>> rows = rows_of_store_document(document.text);
@@ -20,7 +25,7 @@ Result<void> write_store_database(StoreFolder& folder, const StateDir& state, co
   if (!database) return fail(database.error());
   Result<void> ready = database->apply({.number = 1, .head = head, .clears = true, .rows = *std::move(rows)});
   if (ready) ready = inherit_store_lineage(*database, document);
-  if (ready) ready = raise_format_for_databases(state);
+  if (ready) ready = raise_format_for_store(state, name);
   return ready ? folder.replace(name, *database) : ready;
 }
 

@@ -12,8 +12,13 @@ namespace p2p {
 
 /// Only these convert a store, so that a mistyped `store rm` creates none.
 [[nodiscard]] inline bool is_write_of_service(const StoreRequest& request) {
-  return request.is_write() && !request.node.empty();
+  const bool is_new_key = request.store == key_store && request.verb == StoreRequest::Verb::put;
+  return is_new_key || (request.is_write() && !request.node.empty());
 }
+/// Before a store is saved as a database, or else as a document. The store of keys raises nothing: its rows are of use for only
+/// minutes, and must not close the way back to an earlier release.
+[[nodiscard]] Result<void> raise_format_for_store(const StateDir& state, std::string_view name,
+                                                  bool is_database = true);
 /// On the main loop. It reads a small file.
 [[nodiscard]] Result<void> check_may_convert_stores(ClusterContext& node);
 /// All steps but the marker.

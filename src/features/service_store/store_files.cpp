@@ -3,7 +3,7 @@
 #include "base/threads/pool_job.hpp"
 #include "database/store_snapshot.hpp"
 #include "model/method_path.hpp"
-#include "state/cluster_keys.hpp"
+#include "service_store/store_conversion.hpp"
 #include "state/superseded.hpp"
 
 namespace p2p {
@@ -215,8 +215,7 @@ void StoreFiles::save_next() {
   auto write = [&state = node_.state, name = last_saved_, old,
                 replica = commit_ ? commit_->replica : replicas_.at(last_saved_),
                 superseded = commit_ ? commit_->superseded : superseded_[last_saved_]] {
-    Result<void> written =
-        replica.is_marker() ? raise_format_for_databases(state) : raise_format_for_copies(state);
+    Result<void> written = raise_format_for_store(state, name, replica.is_marker());
     if (written && !old.empty()) written = state.write(store_file(name) + ".old", old);
     if (written) written = keep_superseded(state, "store-" + name, superseded);
     if (written) written = write_store_replica(state, name, replica);

@@ -5,7 +5,7 @@
 #include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
 #include "service_store/database_lineage.hpp"
-#include "state/cluster_keys.hpp"
+#include "service_store/store_conversion.hpp"
 
 namespace p2p {
 namespace {
@@ -61,7 +61,7 @@ struct StoreFollower::Arrival {
       if (auto kept = keep_own_changes(folder, *own, order); !kept) return fail(kept.error());
     }
     const bool is_whole = image.is_whole;
-    Result<void> saved = raise_format_for_databases(*state);
+    Result<void> saved = raise_format_for_store(*state, name);
     if (saved) saved = std::move(image).save(folder, name, head);
     if (saved) return Step::done;
     if (!is_whole && saved.error().code() == Errc::conflict) return Step::fetch_all;

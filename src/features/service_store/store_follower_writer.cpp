@@ -3,8 +3,8 @@
 
 #include "model/method_path.hpp"
 #include "service_store/database_lineage.hpp"
+#include "service_store/store_conversion.hpp"
 #include "service_store/store_follower.hpp"
-#include "state/cluster_keys.hpp"
 
 namespace p2p {
 namespace {
@@ -31,7 +31,7 @@ struct StoreMerge {
     if (!own) return fail(own.error());
     MergedStore merged = merge_store_images(name, *std::move(own), other, *generation, room, head);
     Result<void> saved =
-        raise_format_for_databases(*state);  // the standby's database shows that this was allowed
+        raise_format_for_store(*state, name);  // the standby's database shows that this was allowed
     if (saved) saved = keep_superseded_rows(*state, name, std::move(merged.superseded));
     return saved ? std::move(merged.image).save(folder, name) : saved;
   }

@@ -3,6 +3,7 @@
 #include "feature/placements.hpp"
 #include "fleet/writer_relay.hpp"
 #include "model/value_text.hpp"
+#include "service_store/request_keys/key_register.hpp"
 
 namespace p2p {
 namespace {
@@ -18,7 +19,7 @@ constexpr PeerRoute store_batch_route{
     .pattern = "/peer/stores/requests",
     .max_request = 4 * max_store_batch_bytes,
     .max_response = 4 * max_store_batch_bytes,
-    .response_limits = {.values = 2 * max_store_batch_bytes},
+    .response_limits = {.values = 2 * max_store_batch_bytes, .string = max_sealed_response},
     .timeout = StoreWriter::time_in_queue + StoreWriter::time_for_round + std::chrono::seconds(2),
     .keeps_connection = true};
 constexpr PeerRoute relayed_store_route = relayed_route(store_batch_route, "/peer/stores/relayed");
@@ -46,7 +47,8 @@ Result<Value> read_store_result(const Value& response, std::size_t index, const 
 
 }  // namespace
 
-StoreLink::StoreLink(ServiceStoreContext& node, StoreWriter& writer) : node_(node), writer_(writer) {
+StoreLink::StoreLink(ServiceStoreContext& node, StoreWriter& writer, KeyRegister& keys)
+    : node_(node), writer_(writer), keys_(keys) {
   node.peers.handle(store_ticket_route, std::bind_front(&StoreLink::serve_ticket, this));
   node.peers.handle(store_batch_route, [this](const PeerCall& call, NodeDone reply) {
     serve(call.from.subject, call.body, std::move(reply));
@@ -98,7 +100,7 @@ void StoreLink::resume() {
       refused_.push_back(std::move(*kept));
       if (!is_busy_) resume_after(store_retry_pause);
     };
-    writer_.submit(kept->request, std::move(done), kept->deadline);
+    run_here(kept->request, std::move(done), kept->deadline);
   }
 }
 
@@ -160,7 +162,7 @@ void StoreLink::on_writer_missed(const Error& error, Instant asked_at) {
   if (failures_++ == 0) failing_since_ = asked_at;
   if (failures_ > paths_.size() && node_.clock.now() - failing_since_ >= time_until_cut_off)
     for (const std::string& store : unserved_) {
-      if (!cut_off_.insert(store).second) continue;
+      if (store == key_store || !cut_off_.insert(store).second) continue;
       node_.log.warn("Store", "{}: {}", store, last_error_.message());
       node_.store_problems->set_store_problem(store, last_error_.message());
     }
@@ -186,7 +188,8 @@ void StoreLink::send(const std::string& to, const Value& ticket) {
   StoreBatch batch = queue_.take([&](const QueuedStoreRequest& each) {
     if (messages.size() == max_store_batch || bytes > max_store_batch_bytes) return false;
     Value message = each.request.message();
-    bytes += message["params"].as_string().size();
+    const Value& params = std::as_const(message)["params"];
+    bytes += params.is_string() ? params.as_string().size() : each.request.bytes();
     if (bytes > max_store_batch_bytes && !messages.empty()) return false;
     message.set("wait_ms", (each.deadline - node_.clock.now()) / std::chrono::milliseconds(1));
     messages.push_back(std::move(message));
@@ -292,9 +295,14 @@ void StoreLink::run_batch(const std::string& from, const Value& messages, RowsDo
     std::chrono::milliseconds wait = StoreWriter::time_in_queue;
     if (const Value& left = messages[i]["wait_ms"]; left.kind() == Value::Kind::integer)
       wait = std::clamp(std::chrono::milliseconds(left.as_int()), {}, wait);
-    request ? writer_.submit(*std::move(request), std::move(done), node_.clock.now() + wait)
+    request ? run_here(*std::move(request), std::move(done), node_.clock.now() + wait)
             : done(fail(request.error()));
   }
+}
+
+void StoreLink::run_here(StoreRequest request, NodeDone done, Instant deadline) {
+  if (request.verb == StoreRequest::Verb::key_order) return keys_.serve(request, std::move(done));
+  writer_.submit(std::move(request), std::move(done), deadline);
 }
 
 }  // namespace p2p

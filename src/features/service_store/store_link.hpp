@@ -1,4 +1,4 @@
-// StoreLink: carries the requests of this node's services to the writer, and receives those of other nodes there.
+// StoreLink: carries the requests of this node's services and its KeyOrders to the writer, and receives those of other nodes there.
 //
 // A node sends one batch at a time, and first asks for a *ticket*, which is valid for one batch. Asking is safe to repeat, so
 // requests wait through an election, and only writes that were under way get an unknown outcome. A batch that arrives twice, or
@@ -17,12 +17,14 @@
 
 namespace p2p {
 
+class KeyRegister;
+
 class StoreLink {
  public:
   /// Longer than an election.
   static constexpr std::chrono::seconds time_to_find_writer{8}, time_until_cut_off{10};
 
-  StoreLink(ServiceStoreContext& node, StoreWriter& writer);
+  StoreLink(ServiceStoreContext& node, StoreWriter& writer, KeyRegister& keys);
 
   void submit(QueuedStoreRequest request);
   void tick();
@@ -58,9 +60,11 @@ class StoreLink {
   [[nodiscard]] Result<Value> issue_ticket(const std::string& from);
   void serve(const std::string& from, const Value& body, NodeDone reply);
   void run_batch(const std::string& from, const Value& messages, RowsDone reply);
+  void run_here(StoreRequest request, NodeDone done, Instant deadline);
 
   ServiceStoreContext& node_;
   StoreWriter& writer_;
+  KeyRegister& keys_;
   StoreQueue queue_;
   StoreBatch refused_;  // without effect; they return to the front of the queue
   std::shared_ptr<Exchange> awaited_;

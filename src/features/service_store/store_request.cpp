@@ -136,6 +136,21 @@ std::string store_params_text(const StoreRequest& request) {
   return R"({"changes":[)" + list + "]}";
 }
 
+/// An order with a large response exceeds the limit of a string in a request. Its text is ASCII.
+Value key_order_message(const std::string& text) {
+  Array pieces;
+  for (std::size_t at = 0; at < text.size(); at += max_store_value_bytes)
+    pieces.emplace_back(text.substr(at, max_store_value_bytes));
+  return {{"key_order", std::move(pieces)}};
+}
+
+StoreRequest read_key_order_message(const Value& pieces) {
+  StoreRequest request{.verb = StoreRequest::Verb::key_order, .store = std::string(key_store)};
+  for (const Value& piece : pieces.as_array())
+    if (piece.is_string()) request.value += piece.as_string();
+  return request;
+}
+
 }  // namespace
 
 bool is_store_key(std::string_view text) {
@@ -170,6 +185,7 @@ std::vector<std::string> StoreRequest::written_keys() const {
 
 /// The parameters travel as a text, so that the limits of a request's JSON apply to each of them separately.
 Value StoreRequest::message() const {
+  if (verb == Verb::key_order) return key_order_message(value);
   return {{"method", methods[static_cast<int>(verb)]},
           {"store", store},
           {"epoch", epoch},
@@ -177,6 +193,7 @@ Value StoreRequest::message() const {
 }
 
 Result<StoreRequest> StoreRequest::read_message(const Value& message) {
+  if (const Value& pieces = message["key_order"]; pieces.is_array()) return read_key_order_message(pieces);
   const Value &method = message["method"], &name = message["store"], &number = message["epoch"],
               &text = message["params"];
   if (!method.is_string() || !name.is_string() || !is_service_name(name.as_string()) || !text.is_string() ||

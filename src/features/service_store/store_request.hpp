@@ -11,6 +11,9 @@ inline constexpr std::size_t max_store_value_bytes = std::size_t{256} << 10;
 /// In a value, and in a page. It leaves room for the messages in which they return.
 inline constexpr std::size_t max_store_json_values = 90'000;
 
+/// The store with the Idempotency-Keys of the cluster. It has the name of the built-in service, which no other service can have.
+inline constexpr std::string_view key_store = "system";
+
 [[nodiscard]] bool is_store_key(std::string_view text);
 
 struct StoreChange {
@@ -20,9 +23,11 @@ struct StoreChange {
 };
 
 struct StoreRequest {
-  /// The last three are for administrators; without a key, `show` and `erase` concern all entries. `list` and `show`
+  /// `list`, `show` and `erase` are for administrators; without a key, the last two concern all entries. `list` and `show`
   /// give a StoreKeyList, and `erase` the number of keys.
-  enum class Verb { get, put, remove, keys, scan, write, list, show, erase };
+  ///
+  /// `key_order` carries a KeyOrder in `value` to the KeyRegister. Like a read, it is safe to repeat.
+  enum class Verb { get, put, remove, keys, scan, write, list, show, erase, key_order };
   /// The methods of `_node`, in the order of Verb.
   static constexpr std::string_view methods[] = {"store_get",  "store_put",  "store_delete",
                                                  "store_keys", "store_scan", "store_write"};
@@ -32,12 +37,12 @@ struct StoreRequest {
   std::string key{};                     ///< or the prefix
   std::string value{};                   ///< as JSON
   std::optional<std::string> version{};  ///< that the entry must have; empty: it must be absent
-  std::string node{};                    ///< of the copy that asks; empty for an administrator
-  std::uint64_t epoch = 0;               ///< of that copy, as its node knows it
-  std::string new_version{};             ///< of all keys that it puts
-  std::string after{};                   ///< for `scan`, `list` and `show`
-  std::size_t limit = 0;                 ///< likewise; 0: all entries, or an error if they are too many
-  std::vector<StoreChange> changes{};    ///< of `write`
+  std::string node{};         ///< of the copy that asks; empty for an administrator, and for KeyRegister
+  std::uint64_t epoch = 0;    ///< of that copy, as its node knows it
+  std::string new_version{};  ///< of all keys that it puts
+  std::string after{};        ///< for `scan`, `list` and `show`
+  std::size_t limit = 0;      ///< likewise; 0: all entries, or an error if they are too many
+  std::vector<StoreChange> changes{};  ///< of `write`
 
   [[nodiscard]] static Result<StoreRequest> read(std::string_view method, const Value& params);
   /// Between nodes. It lacks `node`, which the certificate gives.

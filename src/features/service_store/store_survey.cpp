@@ -68,7 +68,7 @@ std::vector<FeatureProblem> store_size_warnings(const StoreList& list) {
   std::vector<FeatureProblem> all;
   StoreSize databases, documents;
   for (const StoreSummary& store : list.stores) {
-    if (!store.keys) continue;
+    if (!store.keys || store.service == key_store) continue;
     StoreSize& total = store.is_converted ? databases : documents;
     total = {total.keys + *store.keys, total.bytes + store.bytes};
     const StoreUse use = store.is_converted ? use_of_databases({*store.keys, store.bytes}, store_size_limit)

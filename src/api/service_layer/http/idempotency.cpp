@@ -5,24 +5,9 @@
 
 #include "base/memory/empty_buffer.hpp"
 #include "service_layer/http/gzip.hpp"
+#include "service_layer/http/key_claims.hpp"
 
 namespace p2p {
-namespace {
-
-/// Whether a repetition must not run the request again. The body of a refusal says whether it may have run
-/// (src/core/model/may_have_run.hpp); within a text, the quotes would be escaped.
-bool is_final(const HttpResponse& response) {
-  if (response.asks_to_repeat) return false;
-  switch (response.status) {
-    case 429: return false;
-    case 503: return response.body.contains(R"("sent":true)");
-    case 502:
-    case 504: return !response.body.contains(R"("sent":false)");
-    default: return true;
-  }
-}
-
-}  // namespace
 
 /// One key: while the first request runs, its exchange; afterwards its response.
 class Idempotency::Entry final : public HttpExchange {
@@ -39,7 +24,7 @@ class Idempotency::Entry final : public HttpExchange {
   void set_extra_headers(std::string_view lines) override { exchange_->set_extra_headers(lines); }
   void respond(const HttpResponse& response) override {
     HttpExchange& exchange = *std::exchange(exchange_, nullptr);
-    const bool keep = is_final(response);
+    const bool keep = is_final_response(response);
     if (keep) keep_response(response);
     respond_maybe_gzipped(exchange, gzip_, response);
     if (!keep) owner_.forget(*this);  // destroys this object
@@ -58,12 +43,12 @@ class Idempotency::Entry final : public HttpExchange {
   }
   void send(std::string_view piece) override { exchange_->send(piece); }
   void end() override {
-    not_kept_reason = reason_streamed;
+    not_kept_reason = KeyRefusal::streamed;
     mark_completed();
     std::exchange(exchange_, nullptr)->end();
   }
   void abort_stream() override {
-    not_kept_reason = reason_streamed;
+    not_kept_reason = KeyRefusal::streamed;
     mark_completed();
     std::exchange(exchange_, nullptr)->abort_stream();
   }
@@ -82,7 +67,7 @@ class Idempotency::Entry final : public HttpExchange {
   /// Frees the response's memory. The key stays, so that the request does not run again.
   void drop_response() {
     count_bytes(-1);
-    not_kept_reason = reason_no_room;
+    not_kept_reason = KeyRefusal::no_room;
     for (std::string* text : {&content_type, &headers, &body}) empty_buffer(*text, 0);
     count_bytes(1);
   }
@@ -90,19 +75,11 @@ class Idempotency::Entry final : public HttpExchange {
     for (std::size_t* sum : {&owner_.bytes_, &usage->second.bytes}) *sum += sign > 0 ? bytes() : 0 - bytes();
   }
 
-  static constexpr std::string_view reason_streamed =
-      "its response was streamed, and streams are not kept; with a new key, the request would run a second "
-      "time";
-  static constexpr std::string_view reason_too_long =
-      "its response was too large to be kept; with a new key, the request would run a second time";
-  static constexpr std::string_view reason_no_room =
-      "there was no memory left to keep its response; with a new key, the request would run a second time";
-
   const std::string name;
   const Digest request;
   const Usages::iterator usage;
   Instant completed_at{};
-  std::string_view not_kept_reason;  ///< why the response is not here; empty when it is
+  std::optional<KeyRefusal> not_kept_reason;  ///< why the response is not here
   int status = 0;
   std::string content_type, headers, body;
   std::list<Entry*>::iterator position{}, position_in_usage{};
@@ -117,18 +94,18 @@ class Idempotency::Entry final : public HttpExchange {
   void keep_response(const HttpResponse& response) {
     const Usage& subject_usage = usage->second;
     if (response.body.size() > max_response_bytes) {
-      not_kept_reason = reason_too_long;
+      not_kept_reason = KeyRefusal::too_large;
     } else {
       for (Entry* old : subject_usage.completed) {
         if (subject_usage.bytes + response.body.size() <= max_bytes / Idempotency::subject_fraction) break;
-        if (old->not_kept_reason.empty()) old->drop_response();
+        if (!old->not_kept_reason) old->drop_response();
       }
-      if (owner_.bytes_ + response.body.size() > max_bytes) not_kept_reason = reason_no_room;
+      if (owner_.bytes_ + response.body.size() > max_bytes) not_kept_reason = KeyRefusal::no_room;
     }
-    if (not_kept_reason.empty()) {
+    if (!not_kept_reason) {
       status = response.status;
       content_type = response.content_type;
-      headers = std::string(response.headers) + "Idempotency-Replayed: true\r\n";
+      headers = std::string(response.headers).append(replayed_header);
       body = response.body;
     }
     mark_completed();
@@ -167,12 +144,8 @@ void Idempotency::forget_old() {
 
 /// With the time until the oldest key expires. A request that still runs has not started its 10 minutes yet.
 Error Idempotency::limit_reached(const std::list<Entry*>& oldest) const {
-  const auto left = oldest.empty() ? std::chrono::nanoseconds(kept_for)
-                                   : oldest.front()->completed_at + kept_for - clock_.now();
-  return {Errc::overloaded,
-          "Idempotency-Key: the request was refused because too many keys were used on this node in the last "
-          "10 minutes, by you or by all users together; try again after the time in the Retry-After header",
-          Value{{"retry_after", std::chrono::ceil<std::chrono::seconds>(left).count()}}};
+  return too_many_keys(oldest.empty() ? std::chrono::nanoseconds(kept_for)
+                                      : oldest.front()->completed_at + kept_for - clock_.now());
 }
 
 Idempotency::Outcome Idempotency::begin(std::string_view subject, std::string_view key, const Digest& request,
@@ -193,20 +166,9 @@ Idempotency::Outcome Idempotency::begin(std::string_view subject, std::string_vi
     return {&started, nullptr};
   }
   const Entry& first = *found->second;
-  if (first.request != request)
-    return {nullptr, nullptr,
-            Error(Errc::conflict, "Idempotency-Key: it was already used for a different request",
-                  Value{{"hint", "use a new key for each request"}})};
-  if (first.running())
-    return {nullptr, nullptr,
-            Error(Errc::conflict,
-                  "Idempotency-Key: the first request with this key is still running; repeat the request in "
-                  "a second to get its response",
-                  Value{{"retry_after", 1}})};
-  if (!first.not_kept_reason.empty())
-    return {nullptr, nullptr,
-            Error(Errc::conflict, std::string("Idempotency-Key: the request with this key has run, but ")
-                                      .append(first.not_kept_reason))};
+  if (first.request != request) return {nullptr, nullptr, key_refusal_error(KeyRefusal::other_request)};
+  if (first.running()) return {nullptr, nullptr, key_refusal_error(KeyRefusal::running)};
+  if (first.not_kept_reason) return {nullptr, nullptr, key_refusal_error(*first.not_kept_reason)};
   replayed_ = first.replay();
   return {nullptr, &replayed_};
 }

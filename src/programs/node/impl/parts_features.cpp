@@ -66,6 +66,9 @@ Result<void> P2PAdminSystem::Parts::install_features() {
   const auto retired = [this] { return access->retired_machines(); };
   const auto refuse = [this](bool is_drained) { drain(is_drained); };
   const auto announce = [this](Value programs) { own_catalogue->set_programs(std::move(programs)); };
+  const RequestKeyHooks key_hooks{
+      [this](std::string_view token) { return authenticator->authenticate(token, clock.wall()); },
+      [this](KeyClaims& claims) { key_claims = &claims; }};
   NodeMethods& node_methods = router->node_methods();
   std::vector<Job> connections;
   const auto provide = [&]<class T>(Provided<T>& interface,
@@ -105,7 +108,7 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return install_endpoints(wiring->for_endpoints, announce, update_endpoints); },
       [&] {
         return install_service_store(wiring->for_service_store, node_methods,
-                                     std::make_unique<WorkThread>("stores"));
+                                     std::make_unique<WorkThread>("stores"), key_hooks);
       },
       [&] { return provide(wiring->fact_source, install_facts(*context)); },
       [&] { return install_history(*context); },
