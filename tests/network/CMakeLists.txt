@@ -22,7 +22,7 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # beside other tests, its nodes miss 
   set_tests_properties(network.ca_rotation PROPERTIES RUN_SERIAL ON)
 endif()
 p2p_long_test(network.store_flood.long 4200 ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/store_flood_test.py --long)
-foreach(name store_backup store_moves work_queue quorum quorum_failover quorum_history failover dial_out_faults endpoints service_store store_disk store_space store_followers schedules availability program_rollouts)
+foreach(name store_backup store_moves work_queue quorum quorum_failover quorum_history failover dial_out_faults endpoints service_store request_keys store_disk store_space store_followers schedules availability program_rollouts)
   p2p_long_test(network.${name}.long 3600 ${CMAKE_COMMAND} -E env P2P_LONG_TESTS=1
     ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
 endforeach()

@@ -364,6 +364,7 @@ void P2PAdminSystem::Parts::make_watchdog() {
 Result<void> P2PAdminSystem::Parts::make_loops(const Config& config, const ClusterKeys& cluster_keys) {
   context->add_routes(peer_routes(*peers));
   layer.emplace(api, *rpc, *runner, *authenticator, *node, log, clock, random);
+  layer->use_key_claims(key_claims);
   node->add_loop(server, *layer, pulse);
   handler.set(*layer);
   const auto take_gossip = [this](HttpServer::Diverted connection) {

@@ -160,6 +160,7 @@ struct P2PAdminSystem::Parts {
   std::optional<OwnCatalogue> own_catalogue;
   std::optional<NodeState> node;
   std::optional<NodeEvents> node_events;
+  KeyClaims* key_claims = nullptr;  // a part of a feature
   std::optional<P2PServiceLayer> layer;
   BlockingPool pool;  // destroyed before the loops that its jobs post to
   std::unique_ptr<Watchdog> watchdog;
