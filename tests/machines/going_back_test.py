@@ -17,9 +17,9 @@ class Run(BaseService):
 """
 
 
-def deploy_shop(ctl, database, options):
+def deploy_shop(ctl, database, options, settings=""):
     ctl.put("/root/shop/main.py", SHOP)
-    ctl.put("/root/shop/service.toml", 'vars = { db = "DB" }\n')
+    ctl.put("/root/shop/service.toml", 'vars = { db = "DB" }\n' + settings)
     ctl.run(f"p2p_admin var set DB={database} --node '*' --for shop --yes")
     ctl.run(f"p2p_admin deploy /root/shop {options} --batch 100% --healthy-for 1s")
 
@@ -93,7 +93,7 @@ class GoingBack(UpgradeCase):
         kept, digest = "/var/lib/p2p_admin-upgrade/previous", ctl.run("sha256sum /var/cache/p2p-admin.deb").out[:64]
         ctl.put(f"{kept}/upgrade.json", json.dumps({"version": version_of(ctl), "hashes": [digest]}))
         ctl.put(f"{kept}/p2p-admin.deb", package("1.2.0", {"DEBIAN/preinst": "#!/bin/sh\nknown=3\n"}))
-        deploy_shop(ctl, "first", "--copies 1 --replace-unhealthy 5m")
+        deploy_shop(ctl, "first", "--copies 1 --replace-unhealthy 5m", 'isolation = "process"')
         ctl.run("p2p_admin runbook set trim --node '*' --cron @daily -- true && p2p_admin user add ann"
                 " && p2p_admin allow ann runbook:trim --node '*'")
         ctl.run("p2p_admin notify set ops --runbook trim")
