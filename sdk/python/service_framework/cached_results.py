@@ -20,7 +20,7 @@ class CachedResults:
         self._loop = asyncio.get_running_loop()
 
     def invalidate(self, method: str, params: dict[str, Any] | list[Any] | None = None) -> None:
-        """Invalidates all results of `method` ("service/method"), or only those for `params`."""
+        """Invalidates all results of `method` ("service/method"), or only those for `params`, in any spelling."""
         self._send({"method": method, "params": params})
 
     def invalidate_service(self, service: str) -> None:

@@ -37,3 +37,17 @@ def enum_forms(kind: type[enum.Enum]) -> list[tuple[Any, enum.Enum]]:
     values = [(one.value, one) for one in kind if type(one.value) in JSON_SCALARS]
     are_texts = all(type(value) is str for value, _ in values)
     return [*values, *names] if values and are_texts and _is_by_value(kind) else [*names, *values]
+
+
+def enum_aliases(forms: list[tuple[Any, Any]]) -> dict[str, Any]:
+    """The member `x-aliases` of a schema, by which the node invalidates a cached result under all forms of a member.
+
+    `forms` has each JSON value and what it is read as. Texts are mapped to one form of their member: the one that is no
+    text, or else the first."""
+    chosen: dict[int, Any] = {}
+    members = [(form, one) for form, one in forms if isinstance(one, enum.Enum)]
+    for form, one in members:
+        if id(one) not in chosen or type(form) is not str:
+            chosen[id(one)] = form
+    aliases = {form: chosen[id(one)] for form, one in members if type(form) is str and form != chosen[id(one)]}
+    return {"x-aliases": aliases} if aliases else {}

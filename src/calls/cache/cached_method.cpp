@@ -68,6 +68,7 @@ class CachedMethod::SharedLookup final : public std::enable_shared_from_this<Sha
   [[nodiscard]] bool may_have_caused(const CallRequest& request) const noexcept {
     return request.options.trace == trace_ && request.options.depth > depth_;
   }
+  [[nodiscard]] const std::string& group() const noexcept { return group_; }
   /// Adds a call, which will get the result, too.
   [[nodiscard]] std::shared_ptr<OutstandingCall> join(CallRecord& record);
 
@@ -87,7 +88,7 @@ class CachedMethod::SharedLookup final : public std::enable_shared_from_this<Sha
   [[nodiscard]] bool is_current() const;
 
   CachedMethod& method_;
-  const std::string key_;
+  const std::string key_, group_;
   CallRunner& home_;
   CallRequest request_;
   const std::chrono::nanoseconds max_wait_;  // how long to wait for the result of another node
@@ -162,20 +163,35 @@ std::shared_ptr<OutstandingCall> CachedMethod::get_or_run(CallRunner& home, Call
                                                           CallRequest request) {
   levels_.misses.fetch_add(1, std::memory_order_relaxed);
   std::string key = results_.key_of(request.params, request.caller.get());
-  std::shared_ptr<SharedLookup>& lookup = lookups_[key];
-  if (lookup == nullptr || request.options.bypass_cache || lookup->may_have_caused(request))
-    lookup = std::make_shared<SharedLookup>(*this, std::move(key), home, std::move(request));
+  const auto found = lookups_.find(key);
+  if (found != lookups_.end() && !request.options.bypass_cache && !found->second->may_have_caused(request))
+    return found->second->join(record);
+  const auto lookup = std::make_shared<SharedLookup>(*this, key, home, std::move(request));
+  lookups_.insert_or_assign(std::move(key), lookup);
   return lookup->join(record);
 }
 
 void CachedMethod::invalidate(const Value* params) {
-  if (params == nullptr || runs_as_ == nullptr) {  // results of one call may exist for many callers
+  // With the scope "caller", results of one call may exist for many callers.
+  const bool is_selective = params != nullptr && runs_as_ != nullptr;
+  const std::string group = is_selective ? results_.group_of(*params) : std::string();
+  if (!is_selective || group == MethodResults::unknown_group) {
     lookups_.clear();
     return results_.invalidate_all();
   }
-  const std::string key = results_.key_of(*params, nullptr);
-  lookups_.erase(key);
-  results_.invalidate(key);
+  std::erase_if(lookups_, [&](const auto& lookup) {
+    return lookup.second->group() == group || lookup.second->group() == MethodResults::unknown_group;
+  });
+  results_.invalidate(results_.key_of(*params, nullptr), group);
+}
+
+void CachedMethod::begin_change() {
+  lookups_.clear();
+  results_.begin_change();
+}
+
+void CachedMethod::end_change(std::string_view content) {
+  if (results_.end_change(content)) lookups_.clear();
 }
 
 // ---------------------------------------------------------------- the lookup
@@ -184,6 +200,7 @@ CachedMethod::SharedLookup::SharedLookup(CachedMethod& method, std::string key, 
                                          CallRequest request)
     : method_(method),
       key_(std::move(key)),
+      group_(method.results_.group_of(request.params)),
       home_(home),
       request_(std::move(request)),
       max_wait_(max_wait_of(home.timeout_of(method.entry_), request_.options.timeout_ns)),
@@ -216,14 +233,14 @@ void CachedMethod::SharedLookup::begin() {
 }
 
 void CachedMethod::SharedLookup::look_in_redis() {
-  method_.results_.find_shared(key_, [self = shared_from_this()](RedisCache::Found found) {
+  method_.results_.find_shared(key_, group_, [self = shared_from_this()](RedisCache::Found found) {
     // The callback may run inside `find_shared`.
     self->home_.executor().post([self, found = std::move(found)]() mutable {
       self->stamps_ = found.stamps.value_or("");
       if (self->ended_) return;
       if (!found.result || self->request_.options.bypass_cache)
         return found.stamps ? self->claim() : self->run_method();
-      if (self->is_current()) self->method_.results_.store_found(self->key_, *found.result);
+      if (self->is_current()) self->method_.results_.store_found(self->key_, self->group_, *found.result);
       self->end(std::move(found.result->value), std::chrono::nanoseconds(found.result->age).count());
     });
   });
@@ -270,7 +287,7 @@ void CachedMethod::SharedLookup::keep_claim() {
 
 void CachedMethod::SharedLookup::call_ended(Result<Value> result) {
   record_ = nullptr;
-  if (result && !reported_failure && is_current()) method_.results_.store(key_, *result, stamps_);
+  if (result && !reported_failure && is_current()) method_.results_.store(key_, group_, *result, stamps_);
   end(result, -1);
 }
 

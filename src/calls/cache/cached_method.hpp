@@ -25,6 +25,8 @@ class CachedMethod final : public MethodCache {
   [[nodiscard]] std::shared_ptr<OutstandingCall> get_or_run(CallRunner& home, CallRecord& record,
                                                             CallRequest request) override;
   void invalidate(const Value* params) override;
+  void begin_change() override;
+  void end_change(std::string_view content) override;
 
  private:
   class SharedLookup;
@@ -34,7 +36,8 @@ class CachedMethod final : public MethodCache {
   const MethodEntry& entry_;
   MethodResults results_;
   /// The caller that the method runs as; null: the first caller. A result that is shared must not depend on
-  /// one caller's rights: the method runs as its own service, with the role that it requires.
+  /// one caller's rights: the method runs as its own service, with the role that it requires, and
+  /// cannot read its caller (Context::is_shared).
   const CallerPtr runs_as_;
   std::map<std::string, std::shared_ptr<SharedLookup>, std::less<>>
       lookups_;  // by key; those that calls may join

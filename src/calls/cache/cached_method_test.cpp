@@ -222,6 +222,35 @@ TEST_F(CachedMethodTest, a_result_whose_run_began_before_the_invalidation_is_not
   EXPECT_EQ(response("shop/price"), "ok 2");
 }
 
+TEST_F(CachedMethodTest, each_spelling_has_its_own_result_and_an_invalidation_finds_all) {
+  EXPECT_EQ(response("shop/price", {{"what", "1.50"}}), "ok 1");
+  EXPECT_EQ(response("shop/price", {{"what", "2"}}), "ok 2");
+  shop.object().closed = true;
+  FakeCall running;
+  start_call(running, "shop/price", {{"what", "1.5"}});
+  node.executor.run_ready();
+  invalidate({{"method", "shop/price"}, {"params", Value{{"what", "15e-1"}}}});
+  shop.object().closed = false;
+  node.executor.advance(2s);
+  EXPECT_EQ(running.response, "ok 3");
+  EXPECT_EQ(response("shop/price", {{"what", "1.5"}}), "ok 4");
+  EXPECT_EQ(response("shop/price", {{"what", "1.50"}}), "ok 5");
+  EXPECT_EQ(response("shop/price", {{"what", "2"}}), "ok 2");
+}
+
+TEST_F(CachedMethodTest, results_from_before_and_during_a_change_of_settings_end_with_it) {
+  MethodCache& results = *shop.method("price").cache;
+  EXPECT_EQ(response("shop/price"), "ok 1");
+  results.end_change("v1");
+  EXPECT_EQ(response("shop/price"), "ok 1") << "nothing has changed";
+  results.end_change("v2");
+  EXPECT_EQ(response("shop/price"), "ok 2");
+  results.begin_change();
+  EXPECT_EQ(response("shop/price"), "ok 3");
+  results.end_change("v2");
+  EXPECT_EQ(response("shop/price"), "ok 4") << "the change has failed";
+}
+
 TEST(Invalidation, names_exactly_one_of_method_service_and_tag) {
   const auto is_invalid = [](const Value& selector) { return !Invalidation::parse(selector); };
   EXPECT_TRUE(is_invalid(Value()));

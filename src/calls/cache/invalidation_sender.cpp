@@ -22,6 +22,9 @@ Value coarsen(const Value& entries, std::size_t most) {
   return fewer.size() <= most ? fewer : Value::array({Value{{"all", true}}});
 }
 
+/// Anyone may read what is published, so it names only methods, services and tags.
+Value for_publishing(const Value& entries) { return coarsen(entries, InvalidationSender::max_entries); }
+
 /// Whether the error is temporary, so that the message should be sent again.
 bool is_temporary(Errc code) {
   return code == Errc::node_unreachable || code == Errc::timeout || code == Errc::unavailable ||
@@ -45,7 +48,7 @@ void InvalidationSender::send_to_all(const Value& results) {
     else if (peer.timer == 0 && !peer.sending)
       send(node, peer);
   }
-  if (!unreachable.empty()) publish_fallback_(unreachable, all);
+  if (!unreachable.empty()) publish_fallback_(unreachable, for_publishing(all));
 }
 
 void InvalidationSender::add(Peer& peer, const Value& entry) {
@@ -71,7 +74,7 @@ void InvalidationSender::on_sent(const std::string& node, const Result<Value>& r
   peer.sending = false;
   const bool retry = !result && is_temporary(result.error().code());
   if (retry) {
-    publish_fallback_({node}, peer.sent);
+    publish_fallback_({node}, for_publishing(peer.sent));
     // Before the entries that were added meanwhile.
     const Value later = std::exchange(peer.waiting, std::exchange(peer.sent, Value::array()));
     for (const Value& entry : later.as_array()) add(peer, entry);

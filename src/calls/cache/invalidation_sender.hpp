@@ -2,7 +2,7 @@
 // a time; later invalidations are collected for the next one, at most ten messages a second. A node that does
 // not respond is retried until it does or is forgotten. That includes nodes that are down, because their
 // results may survive in Redis. Meanwhile the message is also published through Redis, which may reach the
-// node.
+// node. There it has no parameters, and so invalidates all results of its method.
 //
 // Threads:  the main loop.
 // Lifetime: the loop and everything that `send` uses outlive it.

@@ -89,6 +89,14 @@ TEST_F(InvalidationSenderTest, a_node_that_dies_during_the_request_gets_it_after
   EXPECT_EQ(sent[2].node + sent[2].words, R"(a[{"method":"x/y"}])");
 }
 
+TEST_F(InvalidationSenderTest, parameters_are_sent_but_never_published) {
+  sender.cluster_changed({{"a", false}, {"b", true}});
+  sender.send_to_all(Value{{"method", "x/y"}, {"params", Value{{"user", "alice"}}}});
+  EXPECT_TRUE(sent.at(0).words.contains("alice"));
+  respond(0, fail(Errc::timeout, "slow"));
+  EXPECT_EQ(published, (std::vector<std::string>{R"(a[{"method":"x/y"}])", R"(b[{"method":"x/y"}])"}));
+}
+
 TEST_F(InvalidationSenderTest, too_many_entries_are_merged_into_broader_ones) {
   sender.send_to_all(by_method);
   for (int i = 0; i < 5'000; ++i) sender.send_to_all(Value{{"method", "x/y"}, {"params", Value{{"i", i}}}});

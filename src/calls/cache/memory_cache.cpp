@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t allocation = 16;     // overhead of the allocator per block
 constexpr std::size_t around_text = 160;   // of a document that is kept as text
-constexpr std::size_t around_entry = 256;  // list node, index entry and reference counts
+constexpr std::size_t around_entry = 384;  // list node, index entry, group and reference counts
 
 std::size_t memory_of(const std::string& text) noexcept {
   return text.size() < sizeof(std::string) / 2 ? 0 : text.size() + allocation;
@@ -69,14 +69,15 @@ std::optional<MemoryCache::CachedValue> MemoryCache::find(std::string_view key, 
   return entry->kept;
 }
 
-bool MemoryCache::put(std::string_view key, CachedValue cached, Instant until) {
+bool MemoryCache::put(std::string_view key, std::string_view group, CachedValue cached, Instant until) {
   const std::size_t size = memory_of(*cached.value) + key.size();
   if (size > limits_.entry || limits_.bytes == 0) return false;
   const std::size_t bytes = size + around_entry;
   const std::lock_guard lock(mutex_);
   if (const auto found = index_.find(key); found != index_.end()) drop(found->second);
-  entries_.push_front({std::string(key), std::move(cached), until, bytes});
+  entries_.push_front({std::string(key), std::move(cached), until, bytes, groups_.end()});
   index_.emplace(entries_.front().key, entries_.begin());
+  entries_.front().in_group = groups_.emplace(group, entries_.front().key);
   bytes_ += bytes;
   while (bytes_ > limits_.bytes || entries_.size() > limits_.entries) {
     drop(std::prev(entries_.end()));
@@ -85,9 +86,9 @@ bool MemoryCache::put(std::string_view key, CachedValue cached, Instant until) {
   return true;
 }
 
-void MemoryCache::erase(std::string_view key) {
+void MemoryCache::erase_group(std::string_view group) {
   const std::lock_guard lock(mutex_);
-  if (const auto found = index_.find(key); found != index_.end()) drop(found->second);
+  for (auto [at, end] = groups_.equal_range(group); at != end;) drop(index_.at((at++)->second));
 }
 
 void MemoryCache::sweep(Instant now, std::size_t max_entries) {
@@ -108,6 +109,7 @@ void MemoryCache::drop(Entries::iterator entry) {
   if (sweep_position_ == entry) ++sweep_position_;
   bytes_ -= entry->bytes;
   index_.erase(entry->key);
+  if (entry->in_group != groups_.end()) groups_.erase(entry->in_group);
   entries_.erase(entry);
 }
 

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -42,18 +43,20 @@ class MemoryCache {
 
   [[nodiscard]] std::optional<CachedValue> find(std::string_view key, Instant now);
   /// Adds or replaces an entry. False when it is too large.
-  bool put(std::string_view key, CachedValue cached, Instant until);
-  void erase(std::string_view key);
+  bool put(std::string_view key, std::string_view group, CachedValue cached, Instant until);
+  void erase_group(std::string_view group);
   /// Checks the next entries, at most `max_entries`, and removes expired ones.
   void sweep(Instant now, std::size_t max_entries);
   [[nodiscard]] Stats stats() const;
 
  private:
+  using Groups = std::multimap<std::string, std::string_view, std::less<>>;  // to the keys of their entries
   struct Entry {
     std::string key;
     CachedValue kept;
     Instant expires_at;
     std::size_t bytes;
+    Groups::iterator in_group;
   };
   using Entries = std::list<Entry>;  // most recently used first
   /// Keys contain data of clients. Random secrets keep them from choosing keys with equal hashes.
@@ -69,6 +72,7 @@ class MemoryCache {
   mutable std::mutex mutex_;
   Entries entries_;
   boost::unordered_flat_map<std::string_view, Entries::iterator, Hash> index_;
+  Groups groups_;
   Entries::iterator sweep_position_;  // where the next sweep starts
   std::size_t bytes_ = 0;
   std::uint64_t evicted_ = 0;

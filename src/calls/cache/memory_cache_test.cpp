@@ -9,8 +9,9 @@ using namespace std::chrono_literals;
 
 class MemoryCacheTest : public testing::Test {
  protected:
-  bool put(MemoryCache& into, const std::string& key, Value value, std::chrono::seconds ttl = 10s) {
-    return into.put(key, {std::make_shared<const Value>(std::move(value)), now}, now + ttl);
+  bool put(MemoryCache& into, const std::string& key, Value value, std::chrono::seconds ttl = 10s,
+           const std::string& group = "") {
+    return into.put(key, group, {std::make_shared<const Value>(std::move(value)), now}, now + ttl);
   }
   [[nodiscard]] std::string all_of(MemoryCache& from) const {
     std::string keys;
@@ -39,14 +40,22 @@ TEST_F(MemoryCacheTest, returns_an_entry_until_it_expires) {
   EXPECT_EQ(cache.stats().evicted, 0u);
 }
 
-TEST_F(MemoryCacheTest, a_new_value_replaces_the_old_one_and_an_erased_one_is_gone) {
+TEST_F(MemoryCacheTest, a_new_value_replaces_the_old_one) {
   put(cache, "a", 1);
   put(cache, "a", 2);
   EXPECT_EQ(*cache.find("a", now)->value, Value(2));
   EXPECT_EQ(cache.stats().entries, 1u);
-  cache.erase("a");
-  cache.erase("b");
-  EXPECT_FALSE(cache.find("a", now));
+}
+
+TEST_F(MemoryCacheTest, a_group_is_erased_as_a_whole) {
+  for (const char* key : {"a", "b", "c"}) put(cache, key, 1, 10s, "first");
+  for (const char* key : {"c", "d"}) put(cache, key, 1, 10s, "second");
+  cache.erase_group("none");
+  EXPECT_EQ(all_of(cache), "abcd");
+  cache.erase_group("first");
+  EXPECT_EQ(all_of(cache), "cd");
+  cache.erase_group("second");
+  EXPECT_EQ(cache.stats().bytes, 0u);
 }
 
 TEST_F(MemoryCacheTest, over_the_maximum_number_the_least_recently_used_entry_is_evicted) {

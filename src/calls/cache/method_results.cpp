@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/memory/empty_buffer.hpp"
+#include "cache/params_group.hpp"
 
 namespace p2p {
 namespace {
@@ -27,11 +28,16 @@ MethodResults::MethodResults(CacheLevels& levels, const MethodEntry& entry, std:
       is_per_caller_(entry.is_cached_per_caller()),
       is_cluster_wide_(entry.cache_scope == "cluster"),
       epoch_(levels.epochs++) {
+  use_content(content);
+  if (invalidate_old) invalidate_shared();
+}
+
+void MethodResults::use_content(std::string_view content) {
+  content_ = sha256(content);
   if (levels_.shared == nullptr) return;
   constexpr Milliseconds reserve{60'000};
-  key_space_ = levels_.shared->key_space(entry.path, content, is_cluster_wide_ ? "cluster" : levels_.node,
-                                         in_ms(entry.cache_ttl_ns) + in_ms(entry.timeout_ns) + reserve);
-  if (invalidate_old) invalidate_shared();
+  key_space_ = levels_.shared->key_space(entry_.path, content, is_cluster_wide_ ? "cluster" : levels_.node,
+                                         in_ms(entry_.cache_ttl_ns) + in_ms(entry_.timeout_ns) + reserve);
 }
 
 void MethodResults::append_key(const Value& params, const Caller* by, std::string& out) const {
@@ -50,6 +56,16 @@ std::string MethodResults::key_of(const Value& params, const Caller* by) const {
   return key;
 }
 
+std::string MethodResults::group_of(const Value& params) const {
+  return params_group(params, entry_.params_schema).value_or(std::string(unknown_group));
+}
+
+/// The epoch tells the groups of different methods apart.
+std::string MethodResults::group_in_memory(std::string_view group) const {
+  const std::uint64_t epoch = epoch_.load(std::memory_order_relaxed);
+  return std::string(reinterpret_cast<const char*>(&epoch), epoch_bytes).append(group);
+}
+
 std::optional<CachedResult> MethodResults::find(const Value& params, const Caller* by) {
   thread_local std::string key;  // reused, so that a lookup needs no allocation
   append_key(params, by, key);
@@ -62,18 +78,22 @@ std::optional<CachedResult> MethodResults::find(const Value& params, const Calle
                       std::max<std::int64_t>(0, nanoseconds(now - cached->created_at).count())};
 }
 
-void MethodResults::store(const std::string& key, const Value& value, const std::string& stamps) {
+void MethodResults::store(const std::string& key, std::string_view group, const Value& value,
+                          const std::string& stamps) {
   const Instant now = levels_.clock.now();
   const nanoseconds ttl(entry_.cache_ttl_ns);
-  const bool fits = levels_.memory.put(key, {std::make_shared<const Value>(value), now}, now + ttl);
+  const bool fits =
+      levels_.memory.put(key, group_in_memory(group), {std::make_shared<const Value>(value), now}, now + ttl);
   if (fits && !stamps.empty() && has_shared())
     levels_.shared->put(key_space_, without_epoch(key), stamps, value, in_ms(ttl.count()));
 }
 
-void MethodResults::store_found(const std::string& key, const RedisCache::Result& found) {
+void MethodResults::store_found(const std::string& key, std::string_view group,
+                                const RedisCache::Result& found) {
   const Instant now = levels_.clock.now();
   const nanoseconds longest(entry_.cache_ttl_ns);
-  (void)levels_.memory.put(key, {std::make_shared<const Value>(found.value), now - found.age},
+  (void)levels_.memory.put(key, group_in_memory(group),
+                           {std::make_shared<const Value>(found.value), now - found.age},
                            now + std::min<nanoseconds>(found.left, longest));
 }
 
@@ -82,20 +102,38 @@ void MethodResults::invalidate_all() {
   invalidate_shared();
 }
 
-void MethodResults::invalidate(const std::string& key) {
-  levels_.memory.erase(key);
+void MethodResults::invalidate(const std::string& key, std::string_view group) {
+  for (const std::string_view each : {group, unknown_group})
+    levels_.memory.erase_group(group_in_memory(each));
   if (levels_.shared == nullptr || shared_is_stale_) return;
-  levels_.shared->erase(key_space_, without_epoch(key),
-                        [this, alive = std::weak_ptr(alive_)](bool confirmed) {
-                          if (alive.expired()) return;
-                          confirmed ? on_shared_invalidated(true) : invalidate_shared();
-                        });
+  levels_.shared->erase(key_space_, without_epoch(key));
+  for (const std::string_view each : {group, unknown_group})
+    levels_.shared->invalidate_group(key_space_, each, [this, alive = std::weak_ptr(alive_)](bool confirmed) {
+      if (alive.expired()) return;
+      if (!confirmed) return invalidate_shared();
+      if (!shared_is_stale_) on_shared_invalidated(true);
+    });
+}
+
+void MethodResults::begin_change() {
+  invalidate_all();
+  content_.reset();
+}
+
+bool MethodResults::end_change(std::string_view content) {
+  if (content_ == sha256(content)) return false;
+  if (content_) invalidate_shared();
+  alive_ = std::make_shared<bool>(true);  // replies about the old keys confirm nothing for the new ones
+  use_content(content);
+  invalidate_all();
+  return true;
 }
 
 // ---------------------------------------------------------------- Redis
 
 RedisCache* MethodResults::shared() const noexcept {
-  return levels_.shared != nullptr && levels_.shared->ready(key_space_) ? levels_.shared : nullptr;
+  return content_ && levels_.shared != nullptr && levels_.shared->ready(key_space_) ? levels_.shared
+                                                                                    : nullptr;
 }
 
 /// Until Redis has confirmed the invalidation, its results are not used.
@@ -112,12 +150,13 @@ void MethodResults::on_shared_invalidated(bool confirmed) {
   if (confirmed) invalidated_on_connection_ = levels_.shared->connection_id(key_space_);
 }
 
-void MethodResults::find_shared(std::string_view key, std::function<void(RedisCache::Found)> done) {
+void MethodResults::find_shared(std::string_view key, std::string_view group,
+                                std::function<void(RedisCache::Found)> done) {
   // After a reconnect the server may have lost the invalidation and hold old results again.
   if (invalidated_on_connection_ != 0 &&
       invalidated_on_connection_ != levels_.shared->connection_id(key_space_))
     shared_is_stale_ = true;
-  if (!shared_is_stale_) return levels_.shared->find(key_space_, without_epoch(key), std::move(done));
+  if (!shared_is_stale_) return levels_.shared->find(key_space_, without_epoch(key), group, std::move(done));
   invalidate_shared();
   done({});
 }

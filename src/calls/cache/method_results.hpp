@@ -3,6 +3,7 @@
 //
 // A result is stored under a key made from the call's parameters. In memory the key starts with the number of
 // an epoch. To invalidate all results, the epoch is changed: old entries are no longer found, and expire.
+// Each result also belongs to a group (params_group.hpp), by which those for certain parameters are invalidated.
 //
 // Threads:  `find`: any; the rest: the home loop.
 // Lifetime: that of its generation.
@@ -34,26 +35,34 @@ struct CacheLevels {
 
 class MethodResults {
  public:
+  /// The group of parameters whose meaning is not known. Every invalidation covers it.
+  static constexpr std::string_view unknown_group = "?";
+
   /// `invalidate_old`: drop what Redis holds for this method.
   MethodResults(CacheLevels& levels, const MethodEntry& entry, std::string_view content, bool invalidate_old);
 
   /// `by` counts only if results are cached for each caller.
   [[nodiscard]] std::string key_of(const Value& params, const Caller* by) const;
+  [[nodiscard]] std::string group_of(const Value& params) const;
 
   /// The result in memory.
   [[nodiscard]] std::optional<CachedResult> find(const Value& params, const Caller* by);
   /// Stores a result of the method in memory, and in Redis if there are `stamps` (from `find_shared`, before
   /// the method began).
-  void store(const std::string& key, const Value& value, const std::string& stamps);
+  void store(const std::string& key, std::string_view group, const Value& value, const std::string& stamps);
   /// Stores in memory what was found in Redis.
-  void store_found(const std::string& key, const RedisCache::Result& found);
-  void invalidate(const std::string& key);
+  void store_found(const std::string& key, std::string_view group, const RedisCache::Result& found);
+  /// Invalidates `group`, in which `key` is, and `unknown_group`.
+  void invalidate(const std::string& key, std::string_view group);
   void invalidate_all();
+  /// As in MethodCache. `end_change` returns whether the results have ended.
+  void begin_change();
+  bool end_change(std::string_view content);
 
-  /// Whether Redis is reachable.
+  /// Whether Redis is reachable, and in use.
   [[nodiscard]] bool has_shared() const noexcept { return shared() != nullptr; }
   /// Looks in Redis. May call `done` inside.
-  void find_shared(std::string_view key, std::function<void(RedisCache::Found)> done);
+  void find_shared(std::string_view key, std::string_view group, std::function<void(RedisCache::Found)> done);
   /// `done` gets true when this node shall run the method, and no other node is running it
   /// (RedisCache::claim). May call it inside.
   void claim(std::string_view key, std::function<void(bool)> done);
@@ -62,6 +71,8 @@ class MethodResults {
 
  private:
   void append_key(const Value& params, const Caller* by, std::string& out) const;
+  [[nodiscard]] std::string group_in_memory(std::string_view group) const;
+  void use_content(std::string_view content);
   [[nodiscard]] RedisCache* shared() const noexcept;
   void invalidate_shared();
   void on_shared_invalidated(bool confirmed);
@@ -70,6 +81,7 @@ class MethodResults {
   const MethodEntry& entry_;
   const ParamsKey params_;
   const bool is_per_caller_, is_cluster_wide_;
+  std::optional<Digest> content_;  // none while the service's configuration changes
   RedisCache::KeySpace key_space_;
   std::atomic<std::uint64_t> epoch_;
   bool shared_is_stale_ = false;                 // an invalidation is not confirmed by Redis yet

@@ -15,7 +15,7 @@ namespace {
 using Milliseconds = std::chrono::milliseconds;
 
 constexpr std::size_t stamp_bytes = 16, stamps_bytes = 2 * stamp_bytes;
-constexpr std::string_view no_stamp = "................";  // of a single result that was never invalidated
+constexpr std::string_view no_stamp = "................";  // of a group that was never invalidated
 constexpr std::chrono::minutes max_message_age{1};         // older messages may be replayed by an attacker
 constexpr std::size_t reply_overhead = 4096;               // of a reply, besides the result
 constexpr std::chrono::seconds between_probes{3};
@@ -23,11 +23,10 @@ constexpr std::size_t max_depth = 64;
 constexpr json::Limits limits{
     .depth = max_depth, .values = RedisCache::max_stored_bytes, .string = RedisCache::max_stored_bytes};
 
-/// The stored bytes: HMAC | creation time | expiry time (milliseconds of the wall clock) | stamps | result as
-/// JSON.
+/// What is encrypted: creation time | expiry time (milliseconds of the wall clock) | stamps | result as JSON.
 struct Head {
-  static constexpr std::size_t seal = sizeof(Digest), time = 8, since = stamps_bytes;
-  static constexpr std::size_t size = seal + 2 * time + since;
+  static constexpr std::size_t time = 8, since = stamps_bytes;
+  static constexpr std::size_t size = 2 * time + since;
 };
 
 void append_time(std::int64_t time, std::string& out) {
@@ -43,10 +42,6 @@ std::int64_t read_time(std::string_view bytes) {
 
 std::int64_t wall_ms(const Clock& clock) {
   return std::chrono::duration_cast<Milliseconds>(clock.wall().time_since_epoch()).count();
-}
-
-std::string key_of(const RedisCache::KeySpace& key_space, std::string_view params) {
-  return key_space.prefix + hex(as_text(sha256(params)).substr(0, 16));
 }
 
 /// Whether the value can be stored as JSON and read again without loss.
@@ -73,10 +68,6 @@ std::string new_stamp(Random& random) {
   return hex({reinterpret_cast<const char*>(&number), sizeof number});
 }
 
-std::string claim_key(const RedisCache::KeySpace& key_space, std::string_view params) {
-  return key_of(key_space, params) + ":run";
-}
-
 }  // namespace
 
 RedisCache::RedisCache(Loop& loop, RedisAddress address, std::string_view secret, std::string cluster,
@@ -98,9 +89,22 @@ RedisCache::~RedisCache() { loop_.cancel(probe_timer_); }
 RedisCache::KeySpace RedisCache::key_space(std::string_view path, std::string_view content,
                                            std::string_view scope, Milliseconds lifetime) const {
   std::string keys = "p2p:{" + cluster_ + ':';
-  keys.append(path).append(":").append(hex(as_text(sha256(content)).substr(0, 8)));
+  keys.append(path).append(":").append(seal_.name_of(std::string(path).append(":").append(content)));
   keys.append(":").append(scope).append("}:");
   return {std::move(keys), lifetime};
+}
+
+/// The prefix is part of the digest, so that equal parameters of different methods cannot be recognised.
+std::string RedisCache::key_of(const KeySpace& key_space, std::string_view params) const {
+  return key_space.prefix + seal_.name_of((key_space.prefix + "params:").append(params));
+}
+
+std::string RedisCache::stamp_key(const KeySpace& key_space, std::string_view group) const {
+  return key_space.prefix + seal_.name_of((key_space.prefix + "group:").append(group)) + ":since";
+}
+
+std::string RedisCache::claim_key(const KeySpace& key_space, std::string_view params) const {
+  return key_of(key_space, params) + ":run";
 }
 
 // ---------------------------------------------------------------- commands and errors
@@ -147,9 +151,10 @@ void RedisCache::probe() {
 
 // ---------------------------------------------------------------- results
 
-void RedisCache::find(const KeySpace& key_space, std::string_view params, std::function<void(Found)> done) {
+void RedisCache::find(const KeySpace& key_space, std::string_view params, std::string_view group,
+                      std::function<void(Found)> done) {
   const std::string key = key_of(key_space, params);
-  send(RedisUse::read, key_space, {"MGET", key, key_space.prefix + "since", key + ":since"},
+  send(RedisUse::read, key_space, {"MGET", key, key_space.prefix + "since", stamp_key(key_space, group)},
        [this, key, key_space, done = std::move(done)](const redisReply* reply) {
          Found found;
          if (reply != nullptr && reply->type == REDIS_REPLY_ARRAY && reply->elements == 3) {
@@ -169,15 +174,16 @@ void RedisCache::find(const KeySpace& key_space, std::string_view params, std::f
 /// None when the value is not authentic, invalidated or expired.
 std::optional<RedisCache::Result> RedisCache::unseal(std::string_view key, std::string_view stamps,
                                                      std::string_view sealed) {
-  const std::string_view rest = sealed.size() < Head::size ? std::string_view() : sealed.substr(Head::seal);
-  if (rest.empty() || !seal_.is_valid(sealed.substr(0, Head::seal), std::string(key).append(rest))) {
+  const std::optional<std::string> plain = seal_.decrypt(sealed, key);
+  if (!plain || plain->size() < Head::size) {
     reject(key);
     return std::nullopt;
   }
+  const std::string_view rest = *plain;
   const std::int64_t written_at = read_time(rest), until = read_time(rest.substr(Head::time)),
                      now = wall_ms(loop_.clock());
   if (rest.substr(2 * Head::time, Head::since) != stamps || until <= now) return std::nullopt;
-  auto value = json::parse(rest.substr(2 * Head::time + Head::since), limits, json::no_levels);
+  auto value = json::parse(rest.substr(Head::size), limits, json::no_levels);
   if (!value) return std::nullopt;
   return Result{*std::move(value), Milliseconds(std::max<std::int64_t>(0, now - written_at)),
                 Milliseconds(until - now)};
@@ -199,15 +205,14 @@ void RedisCache::put(const KeySpace& key_space, std::string_view params, std::st
   if (!ready(key_space) || stamps.size() != stamps_bytes || !survives_json(value)) return;
   const std::string key = key_of(key_space, params);
   const std::int64_t now = wall_ms(loop_.clock());
-  std::string rest;
-  append_time(now, rest);
-  append_time(now + ttl.count(), rest);
-  rest += stamps;
-  json::write(value, rest);
-  if (rest.size() + Head::seal > max_stored_bytes) return;
-  const Digest seal = seal_.seal(key + rest);
-  send(RedisUse::write, key_space,
-       {"SET", key, std::string(as_text(seal)) + rest, "PX", std::to_string(ttl.count())},
+  std::string plain;
+  append_time(now, plain);
+  append_time(now + ttl.count(), plain);
+  plain += stamps;
+  json::write(value, plain);
+  if (plain.size() > max_stored_bytes) return;
+  const std::string sealed = seal_.encrypt(std::move(plain), key, random_);
+  send(RedisUse::write, key_space, {"SET", key, sealed, "PX", std::to_string(ttl.count())},
        [this](const redisReply* reply) {
          if (reply != nullptr && reply->type == REDIS_REPLY_ERROR) ++stats_.refused;
        });
@@ -217,12 +222,13 @@ void RedisCache::put(const KeySpace& key_space, std::string_view params, std::st
        [](const redisReply*) {}, key_space.route});
 }
 
-/// Writes a stamp for this single result, so that a run on another node that began before cannot store its
-/// result.
-void RedisCache::erase(const KeySpace& key_space, std::string_view params, std::function<void(bool)> done) {
-  const std::string key = key_of(key_space, params);
-  send(RedisUse::write, key_space, {"DEL", key}, [](const redisReply*) {});
-  (void)write_stamp(key_space, key + ":since", std::move(done));
+void RedisCache::erase(const KeySpace& key_space, std::string_view params) {
+  send(RedisUse::write, key_space, {"DEL", key_of(key_space, params)}, [](const redisReply*) {});
+}
+
+void RedisCache::invalidate_group(const KeySpace& key_space, std::string_view group,
+                                  std::function<void(bool)> done) {
+  (void)write_stamp(key_space, stamp_key(key_space, group), std::move(done));
   write_mark(key_space);
 }
 
@@ -274,7 +280,7 @@ void RedisCache::publish(const Value& message) {
   std::string rest;
   append_time(wall_ms(loop_.clock()), rest);
   json::write(message, rest);
-  const Digest seal = seal_.seal(channel + rest);
+  const Digest seal = seal_.sign(channel + rest);
   servers_.send({redis_command({"PUBLISH", channel, std::string(as_text(seal)) + rest}),
                  [this](const redisReply* reply) { on_reply(RedisUse::publish, nullptr, reply); }});
 }
@@ -284,7 +290,7 @@ void RedisCache::subscribe(std::function<void(const Value& message)> handler) {
   subscriber_.emplace(loop_, servers_.first().address(), max_stored_bytes + reply_overhead, log_);
   const auto receive = [this, channel, callback = std::move(handler)](std::string_view sealed) {
     const std::string_view seal = sealed.substr(0, sizeof(Digest)), rest = sealed.substr(seal.size());
-    if (rest.size() < Head::time || !seal_.is_valid(seal, channel + std::string(rest)))
+    if (rest.size() < Head::time || !seal_.is_signed(seal, channel + std::string(rest)))
       return reject(channel);
     if (std::abs(wall_ms(loop_.clock()) - read_time(rest)) > Milliseconds(max_message_age).count()) return;
     if (const auto message = json::parse(rest.substr(Head::time), limits)) callback(*message);

@@ -1,23 +1,25 @@
 // RedisCache: the second level of the result cache, in a Redis server, shared with other nodes and kept
-// across restarts. The server is not trusted: each value has an HMAC over its key, its times and its content,
-// made with the cluster's keys (ResultSeal). Other values are ignored and counted.
+// across restarts. The server is not trusted: each result is encrypted for its key, with the cluster's keys
+// (ResultSeal). Other values are ignored and counted.
 //
 //   p2p:{<cluster>:<service/method>:<content>:<scope>}:<params>          a result
 //   p2p:{<cluster>:<service/method>:<content>:<scope>}:since             a stamp for all results of the method
-//   p2p:{<cluster>:<service/method>:<content>:<scope>}:<params>:since    a stamp for one result; usually absent
+//   p2p:{<cluster>:<service/method>:<content>:<scope>}:<group>:since     a stamp for one group of results; usually absent
 //   p2p:{<cluster>:<service/method>:<content>:<scope>}:<params>:run      the node that runs the method; see `claim`
 //   p2p:{<cluster>:<service/method>:<content>:<scope>}:<node>:since      written with each invalidation by this node
 //
 // A Redis Cluster keeps all keys with the same text in {} on one server.
 //
-// `content` is a digest of the service's code; `scope` is a node id, or `cluster`. A stamp is a random value
-// that is replaced to invalidate results. Each result contains the stamps that were valid when its method
-// began, so an invalidation also covers methods that are running. If the stamp is missing, no result is used
-// and a new stamp is written. Someone with write access to the server can restore an invalidated result until
-// it expires, but cannot forge one.
+// `content` (the service's code and settings), `params` and `group` (params_group.hpp) are keyed digests. `scope` is a
+// node id, or `cluster`.
 //
-// The channel `p2p:<cluster>:news` carries invalidations to nodes that cannot be reached otherwise, with the
-// same protection.
+// A stamp is a random value that is replaced to invalidate results. Each result contains the stamps that were valid
+// when its method began, so an invalidation also covers methods that are running. If the method's stamp is missing, no
+// result is used and a new stamp is written. Someone with write access to the server can restore an invalidated result
+// until it expires, but can neither read nor forge one.
+//
+// The channel `p2p:<cluster>:news` carries invalidations to nodes that cannot be reached otherwise. Its messages are
+// signed but not encrypted, so that nodes of release 1.5.0 understand them. They must not contain parameters.
 //
 // Threads:  its own loop.
 // Lifetime: as RedisConnection.
@@ -43,7 +45,7 @@ class RedisCache {
  public:
   struct Stats {
     std::uint64_t hits = 0, misses = 0;
-    std::uint64_t rejected = 0;  ///< values with a wrong HMAC
+    std::uint64_t rejected = 0;  ///< values that no node of this cluster has written there
     std::uint64_t refused = 0;   ///< results that the server did not store, because it is full or a replica
   };
   struct Result {
@@ -88,11 +90,14 @@ class RedisCache {
   [[nodiscard]] std::uint64_t connection_id(const KeySpace& key_space) const noexcept {
     return servers_.connection_id(*key_space.route);
   }
-  void find(const KeySpace& key_space, std::string_view params, std::function<void(Found)> done);
+  void find(const KeySpace& key_space, std::string_view params, std::string_view group,
+            std::function<void(Found)> done);
   void put(const KeySpace& key_space, std::string_view params, std::string_view stamps, const Value& value,
            std::chrono::milliseconds ttl);
-  /// Drops one result. `done` gets whether the server has confirmed it.
-  void erase(const KeySpace& key_space, std::string_view params, std::function<void(bool)> done);
+  /// Deletes one result.
+  void erase(const KeySpace& key_space, std::string_view params);
+  /// Invalidates the results of a group whose method has begun before. `done` gets whether the server has confirmed it.
+  void invalidate_group(const KeySpace& key_space, std::string_view group, std::function<void(bool)> done);
   /// Invalidates all results whose method has begun before.
   void invalidate_all(const KeySpace& key_space, std::function<void(bool)> done);
 
@@ -119,6 +124,9 @@ class RedisCache {
   }
 
  private:
+  [[nodiscard]] std::string key_of(const KeySpace& key_space, std::string_view params) const;
+  [[nodiscard]] std::string stamp_key(const KeySpace& key_space, std::string_view group) const;
+  [[nodiscard]] std::string claim_key(const KeySpace& key_space, std::string_view params) const;
   [[nodiscard]] std::optional<Result> unseal(std::string_view key, std::string_view stamps,
                                              std::string_view sealed);
   void send(RedisUse use, const KeySpace& key_space, std::initializer_list<std::string_view> words,

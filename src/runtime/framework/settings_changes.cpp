@@ -1,5 +1,7 @@
 #include "framework/settings_changes.hpp"
 
+#include "framework/results_content.hpp"
+
 namespace p2p {
 namespace {
 
@@ -10,6 +12,25 @@ bool can_apply_without_reload(const ServiceSlot& at, const ServiceSettings& sett
   const ServiceSettings& current = at.running->settings();
   return current.role == settings.role && current.exclusive == settings.exclusive &&
          current.stateful == settings.stateful && current.process == settings.process;
+}
+
+/// Cached results end twice when `config` changes:
+///
+/// 1. The service gets the new values, and its config_changed() begins. Calls continue meanwhile.
+/// 2. A call sees some of the new values. Its result must not reach nodes that have the old ones, or all of the new ones.
+/// 3. config_changed() returns, or fails and the old values return. Either way, that result is out of date.
+void apply_and_end_results(LiveService& service, ServiceSettings settings,
+                           std::function<void(std::optional<FailureReason>)> done) {
+  if (settings.config != service.settings().config)
+    for (const MethodEntry* method : service.generation()->methods())
+      if (method->cache != nullptr) method->cache->begin_change();
+  service.apply(std::move(settings),
+                [&service, done = std::move(done)](std::optional<FailureReason> failure) {
+                  const std::string content = results_content(service);
+                  for (const MethodEntry* method : service.generation()->methods())
+                    if (method->cache != nullptr) method->cache->end_change(content);
+                  done(std::move(failure));
+                });
 }
 
 }  // namespace
@@ -26,11 +47,12 @@ bool SettingsChanges::apply(const std::string& folder, ServiceSettings settings,
   at.applying.emplace();
   at.restart_policy = settings.restart;
   at.start_timeout = settings.start;
-  at.running->apply(std::move(settings), [this, folder, number = at.running->number(),
-                                          content](std::optional<FailureReason> failure) {
-    if (ServiceSlot* const slot = applying_slot(folder, number))
-      on_settings_applied(*slot, content, std::move(failure));
-  });
+  apply_and_end_results(
+      *at.running, std::move(settings),
+      [this, folder, number = at.running->number(), content](std::optional<FailureReason> failure) {
+        if (ServiceSlot* const slot = applying_slot(folder, number))
+          on_settings_applied(*slot, content, std::move(failure));
+      });
   return true;
 }
 
@@ -68,19 +90,19 @@ void SettingsChanges::change_config(const std::string& folder, Value config,
   settings.config = std::move(config);
   if (at.running->program() != nullptr) return renew_program(at, std::move(settings), std::move(on_refusal));
   at.applying.emplace();
-  at.running->apply(std::move(settings),
-                    [this, folder, number = at.running->number(),
-                     on_refusal = std::move(on_refusal)](const std::optional<FailureReason>& failure) {
-                      ServiceSlot* const slot = applying_slot(folder, number);
-                      if (slot == nullptr) return;
-                      const auto ended = *std::exchange(slot->applying, std::nullopt);
-                      if (failure)
-                        on_refusal(*failure);
-                      else
-                        publisher_.publish(*slot, ServiceStatus::running);
-                      publisher_.notify_changed(*slot);
-                      apply_next(*slot, ended);
-                    });
+  apply_and_end_results(*at.running, std::move(settings),
+                        [this, folder, number = at.running->number(),
+                         on_refusal = std::move(on_refusal)](const std::optional<FailureReason>& failure) {
+                          ServiceSlot* const slot = applying_slot(folder, number);
+                          if (slot == nullptr) return;
+                          const auto ended = *std::exchange(slot->applying, std::nullopt);
+                          if (failure)
+                            on_refusal(*failure);
+                          else
+                            publisher_.publish(*slot, ServiceStatus::running);
+                          publisher_.notify_changed(*slot);
+                          apply_next(*slot, ended);
+                        });
 }
 
 /// A program reads its variables when it starts, so it has to be replaced.

@@ -1,6 +1,7 @@
 // SettingsChanges: gives a running service new settings or variables without loading its folder again.
 //
-// A service applies one change at a time. Of those that arrive meanwhile, the last one follows.
+// A service applies one change at a time. Of those that arrive meanwhile, the last one follows. Each change ends the
+// service's cached results.
 //
 // Threads: the main loop.
 #pragma once
