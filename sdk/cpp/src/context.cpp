@@ -3,6 +3,7 @@
 
 #include <p2p/context.hpp>
 #include <p2p/detail/call_trace.hpp>
+#include <p2p/error.hpp>
 #include <time.h>
 
 namespace p2p {
@@ -44,6 +45,12 @@ Role role_of(std::string_view name) noexcept {
     if (entry.name == name) return entry.role;
   }
   return Role::none;
+}
+
+void Context::refuse_caller() {
+  throw Error(Errc::method_failed,
+              "caller: not available, because all callers share this method's cached results; set "
+              "cache_scope = \"caller\" to cache a result for each caller");
 }
 
 Duration Context::remaining() const noexcept {

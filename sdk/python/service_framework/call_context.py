@@ -13,6 +13,11 @@ import time
 from contextvars import ContextVar
 from typing import Any, NamedTuple
 
+from .rpc_error import Errc, RpcError
+
+NO_CALLER = ("caller: not available, because all callers share this method's cached results; "
+             'set cache_scope = "caller" to cache a result for each caller')
+
 
 class Caller(NamedTuple):
     user: str = ""  # the original caller: a token's subject
@@ -36,6 +41,9 @@ class Context:
 
     @property
     def caller(self) -> Caller:
+        """Raises RpcError in a method whose cached results are shared between callers."""
+        if self._asked.get("shared"):
+            raise RpcError(Errc.method_failed, NO_CALLER)
         caller = self._asked.get("caller") or {}
         return Caller(*(caller.get(name) or "" for name in Caller._fields))
 

@@ -17,6 +17,12 @@
 #include <p2p/duration.hpp>
 #include <p2p/value.hpp>
 
+#ifdef __clang__
+#if !__is_identifier(__declspec)
+#define P2P_CHECKS_CALLER
+#endif
+#endif
+
 namespace p2p {
 
 /// What a caller may do: viewer < operator < admin. `none` (no identity) and `node` (another node of the
@@ -53,7 +59,23 @@ class Context {
     Role role = Role::none;
     std::string_view node;  ///< the node that received the original request
   };
+  /// The caller. In a method whose cached results are shared between callers, reading it throws method_failed. That takes
+  /// clang's -fdeclspec, with which the node and the SDK's CMake files compile services. The layout is the same without.
+#ifdef P2P_CHECKS_CALLER
+  Identity unchecked_caller;
+  __declspec(property(get = checked_caller, put = set_caller)) Identity caller;
+  [[nodiscard]] const Identity& checked_caller() const {
+    if (is_shared) refuse_caller();
+    return unchecked_caller;
+  }
+  [[nodiscard]] Identity& checked_caller() {
+    if (is_shared) refuse_caller();
+    return unchecked_caller;
+  }
+  void set_caller(const Identity& identity) noexcept { unchecked_caller = identity; }
+#else
   Identity caller;
+#endif
 
   /// The deadline in nanoseconds of the steady clock; 0: none.
   std::int64_t deadline_ns = 0;
@@ -61,7 +83,11 @@ class Context {
   [[nodiscard]] P2P_API Duration remaining() const noexcept;
 
   /// The service that made the call under its own identity; empty when the call was made for a user.
-  [[nodiscard]] std::string_view on_behalf_of_service() const noexcept { return service; }
+  /// Throws like `caller`.
+  [[nodiscard]] std::string_view on_behalf_of_service() const {
+    if (is_shared) refuse_caller();
+    return service;
+  }
 
   /// True once the caller has disconnected or cancelled the call, or the deadline has passed.
   [[nodiscard]] bool cancelled() const noexcept {
@@ -83,6 +109,10 @@ class Context {
   detail::ProgressListener* listener = nullptr;  ///< null: the caller wants no progress
   std::uint8_t stop = 0;                         ///< a Stop; written on the loop, read by any thread
   std::uint8_t depth = 0;                        ///< number of nested calls, counted across nodes
+  bool is_shared = false;                        ///< the result is cached for all callers
+
+ private:
+  [[noreturn]] P2P_API static void refuse_caller();
 };
 
 }  // namespace p2p
