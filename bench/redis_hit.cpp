@@ -70,10 +70,10 @@ class Raw {
 class Cached {
  public:
   explicit Cached(int port) : cache_(loop_, address(port), "secret", "bench", "node", random_, log_) {
-    cache_.find(place_, params, [this](RedisCache::Found found) {
+    cache_.find(place_, params, params, [this](RedisCache::Found found) {
       if (!found.stamps) give_up("Redis does not answer");
       cache_.put(place_, params, *found.stamps, Value{{"item", "tea"}, {"price", 7}}, std::chrono::hours(1));
-      cache_.find(place_, params, [this](const RedisCache::Found&) { loop_.stop(); });
+      cache_.find(place_, params, params, [this](const RedisCache::Found&) { loop_.stop(); });
     });
     loop_.run();
   }
@@ -91,7 +91,7 @@ class Cached {
   }
   void ask() {
     const Instant began = clock_.now();
-    cache_.find(place_, params, [this, began](const RedisCache::Found& found) {
+    cache_.find(place_, params, params, [this, began](const RedisCache::Found& found) {
       if (!found.result) give_up("a miss");
       us_.push_back(us_since(began, clock_));
       us_.size() < questions ? loop_.post([this] { ask(); }) : loop_.stop();

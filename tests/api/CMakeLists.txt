@@ -3,7 +3,7 @@ find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refusal config framing services reload_storm stop
     system hostile logs lists routes service_toml metrics stream examples threads threads_reload cluster cluster_join
     cluster_figures watchdog catalogue events service_events drain peer calls broadcast empty_selectors cache cache_loops cache_redis
-    cache_redis_refusals openapi cluster_logs map copies crashes shown_accounts moving_service outside_http leftovers
+    cache_secrecy cache_validity cache_redis_refusals openapi cluster_logs map copies crashes shown_accounts moving_service outside_http leftovers
     unix_socket host_python host_cpp host_crash host_limits host_hostile host_reload host_packages host_types memory timers exclusive program_updates
     deploy packages written_settings config_set page monitoring trace_export service_page session browser jobs job_permissions repeat
     out_of_memory documents privilege health_checks health_routing vars runbooks grants schedules notify notify_refusals receivers mail later_release

@@ -114,7 +114,8 @@ slow(60 cli.shell_in)
 slow(35 simulation.stateful)
 slow(150 network.advice_stateful)
 slow(45 api.jobs cli.shell mcp.cluster network.dial_out_trust network.labels)
-slow(30 api.cache_redis api.moving_service cli.cp cli.develop cli.run_as cli.run_output cli.var_types network.service_impact)
+slow(10 api.cache_secrecy)
+slow(30 api.cache_redis api.cache_validity api.moving_service cli.cp cli.develop cli.run_as cli.run_output cli.var_types network.service_impact)
 
 # On a small share of a core, a change among five coordinators misses its time limit, and a short lease expires.
 set_tests_properties(network.quorum network.quorum_burst network.failover network.store_flood PROPERTIES PROCESSORS 2)

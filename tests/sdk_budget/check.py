@@ -14,7 +14,7 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-FLAGS = ("-std=c++23 -O1 -g1 -fPIC -fvisibility=hidden -fno-plt -Wall -Werror=return-type -Werror=unused-result "
+FLAGS = ("-std=c++23 -O1 -g1 -fPIC -fvisibility=hidden -fno-plt -fdeclspec -Wall -Werror=return-type -Werror=unused-result "
          "-Wno-undefined-var-template").split()
 LINK = "-shared -fuse-ld=lld-19 -Wl,-z,defs".split()
 BANNED_FILES = {"chrono", "functional", "memory", "iostream", "regex", "format", "thread", "chrono.h"}

@@ -9,6 +9,7 @@
 function(p2p_add_service name)
   add_library(${name} MODULE ${ARGN})
   target_link_libraries(${name} PRIVATE p2p::sdk)
+  target_compile_options(${name} PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,Clang>:-fdeclspec>)   # for Context::caller
   # Of a service, others see its entry alone.
   target_link_options(${name} PRIVATE "LINKER:--version-script=${CMAKE_CURRENT_FUNCTION_LIST_DIR}/service.map")
   # The node has the SDK's library loaded already, so the service needs no path to it.
@@ -26,5 +27,6 @@ function(p2p_add_service_test name)
   endif()
   add_executable(${name} ${ARGN})
   target_link_libraries(${name} PRIVATE p2p::testing)
+  target_compile_options(${name} PRIVATE $<$<COMPILE_LANG_AND_ID:CXX,Clang>:-fdeclspec>)   # for Context::caller
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 endfunction()

@@ -39,6 +39,13 @@ if(BUILD_TESTING)
   set_tests_properties(service_harness PROPERTIES LABELS "unit;threads" TIMEOUT 300)
   add_dependencies(p2p_threads p2p_service_harness_test)
 
+  # A program of its own, because the precompiled header is made without -fdeclspec.
+  add_executable(p2p_shared_results_test shared_results_test.cpp)
+  target_link_libraries(p2p_shared_results_test PRIVATE p2ptesting GTest::gmock_main)
+  target_compile_options(p2p_shared_results_test PRIVATE -O0 -fdeclspec)
+  add_test(NAME shared_results COMMAND p2p_shared_results_test)
+  set_tests_properties(shared_results PROPERTIES LABELS unit TIMEOUT 300)
+
   foreach(probe fleet_probe store_probe)
     add_executable(p2p_${probe} ${probe}.cpp)
     target_compile_definitions(p2p_${probe} PRIVATE P2P_PROBE_IN_KIT)

@@ -57,6 +57,21 @@ Value explanation_of(const SimulatedNode::Answers& answers) {
   return {{"chosen", answers.begin()->first}, {"candidates", candidates}, {"excluded", Value::array()}};
 }
 
+/// A method that the service calls through its proxy borrows the Context of the coroutine that waits for it.
+class SharingScope {
+ public:
+  SharingScope(const Context& context, bool is_shared)
+      : is_shared_(const_cast<Context&>(context).is_shared),  // NOLINT: no Context is const
+        before_(std::exchange(is_shared_, is_shared)) {}
+  SharingScope(const SharingScope&) = delete;
+  SharingScope& operator=(const SharingScope&) = delete;
+  ~SharingScope() { is_shared_ = before_; }
+
+ private:
+  bool& is_shared_;
+  const bool before_;
+};
+
 }  // namespace
 
 std::coroutine_handle<> SimulatedNode::start_call(PendingCall& call, Context* parent,
@@ -131,6 +146,7 @@ Task<Value> SimulatedNode::result_from(ServiceHarness::Replacement replacement, 
   if (dotted_name(call) == "_node.job") co_return co_await await_job(replacement, call.arguments);
   if (replacement) co_return replacement(call.arguments);
   const MethodInfo& method = prepare_call(call.method, call.arguments);
+  const SharingScope sharing(co_await this_call(), shares_results(method));
   co_return co_await call_method(*service, method, call.arguments);
 }
 

@@ -109,6 +109,7 @@ ServiceHarness::ServiceHarness(HarnessOptions options, const PluginEntry& entry)
     : node_(std::make_unique<SimulatedNode>(std::move(options))) {
   const fs::path folder = fs::canonical(node_->options.folder);
   const std::optional<Value>& config = node_->options.config;
+  if (fs::exists(folder / "service.toml")) node_->method_settings = table_in(folder, "methods");
   node_->service.reset(entry.create());
   service().service_name = entry.service_name != nullptr ? entry.service_name : folder.filename().string();
   service().config = config ? *config : config_with_vars({}, folder);

@@ -158,11 +158,22 @@ const MethodInfo& SimulatedNode::prepare_call(std::string_view name, Value& argu
   return *found;
 }
 
+bool SimulatedNode::shares_results(const MethodInfo& method) const {
+  const Value& settings = method_settings[method.name];
+  const Value& ttl = settings["cache_ttl"];
+  const bool is_cached = ttl.is_string() ? ttl.as_string().find_first_of("123456789") != std::string::npos
+                                         : ttl.get(static_cast<double>(method.options.cache_ttl_ns)) > 0;
+  return is_cached && !method.options.stream && settings["cache_scope"].get(method.cache_scope) != "caller" &&
+         settings["role"].get(std::string(role_name(method.options.role))) != "admin";
+}
+
 SimulatedCall& SimulatedNode::begin_call(std::string_view method, Value arguments) {
-  const MethodOptions& declared = prepare_call(method, arguments).options;
+  const MethodInfo& info = prepare_call(method, arguments);
+  const MethodOptions& declared = info.options;
   SimulatedCall& call = add(SimulatedCall::Kind::call, std::string(method),
                             declared.timeout_ns > 0 ? Duration{declared.timeout_ns} : default_call_timeout);
   call.is_stream = declared.stream;
+  call.context.is_shared = shares_results(info);
   launch(call, invoke(call, std::move(arguments)));
   return call;
 }

@@ -49,6 +49,8 @@ class SimulatedNode final : public Runtime, public ProgressListener {
   explicit SimulatedNode(HarnessOptions harness_options);
   ~SimulatedNode();
 
+  /// Whether a node would cache one result for all callers.
+  [[nodiscard]] bool shares_results(const MethodInfo& method) const;
   SimulatedCall& begin_call(std::string_view method, Value arguments);
   /// Runs initialize(), config_changed() or cleanup() to its end, and throws what it throws.
   void run_step(std::string name, Task<> (BaseService::*step)(), Duration limit);
@@ -96,6 +98,7 @@ class SimulatedNode final : public Runtime, public ProgressListener {
   using Answers = std::map<std::string, ServiceHarness::Replacement>;  ///< by node
 
   HarnessOptions options;
+  Value method_settings;  ///< `methods` of service.toml
   SimulatedLoop loop;
   Phase phase = Phase::created;
   std::unique_ptr<BaseService> service;

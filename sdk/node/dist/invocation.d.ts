@@ -1,4 +1,4 @@
-import type { RpcError } from './errors';
+import { RpcError } from './errors';
 import { type Peer } from './peer';
 import { Scope } from './scope';
 import type { Call, Caller } from './types';
@@ -7,6 +7,8 @@ export interface Invoke {
     method: string;
     args?: unknown;
     caller?: Caller;
+    /** The result is cached for all callers. */
+    shared?: boolean;
     ticket?: number;
     deadline_ms?: number;
     trace?: string;

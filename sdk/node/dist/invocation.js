@@ -3,11 +3,14 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Invocation = void 0;
 // Invocation: one running call of a method of this service.
 const clock_1 = require("./clock");
+const errors_1 = require("./errors");
 const failure_1 = require("./failure");
 const peer_1 = require("./peer");
 const proxy_1 = require("./proxy");
 const scope_1 = require("./scope");
 const values_1 = require("./values");
+const NO_CALLER = "caller: not available, because all callers share this method's cached results; " +
+    'set cache_scope = "caller" to cache a result for each caller';
 class Invocation extends scope_1.Scope {
     id;
     /** Whether its result was sent. */
@@ -40,6 +43,8 @@ class Invocation extends scope_1.Scope {
         return this.#asked.trace;
     }
     get caller() {
+        if (this.#asked.shared)
+            throw new errors_1.RpcError(errors_1.Errc.method_failed, NO_CALLER);
         return this.#asked.caller ?? super.caller;
     }
     get proxy() {

@@ -64,6 +64,7 @@ class ServiceHarness {
         this.#folder = (0, node_path_1.resolve)(typeof place === 'string' ? place : (0, node_url_1.fileURLToPath)(place));
         this.#settings = new testing_settings_1.Settings(this.#folder);
         this.#node = new testing_node_1.SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id));
+        this.#node.shares_results = (method) => this.#settings.shares_results(method, this.#node.options_of(method));
         this.#reports = new testing_reports_1.Reports(node_id, () => this.#node.declared.name);
         this.store = store instanceof testing_store_1.Store ? store : new testing_store_1.Store(store);
         this.fleet = fleet;

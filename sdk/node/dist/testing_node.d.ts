@@ -32,6 +32,7 @@ export declare class SimulatedNode {
     readonly peer: Peer;
     readonly replacements: Replacements;
     caller: Caller;
+    shares_results: (method: string) => boolean;
     declared: Declared;
     constructor(id: string, folder: string, io_wait: number, rights: Rights);
     fail(what: string, cause?: unknown): void;

@@ -30,6 +30,7 @@ class SimulatedNode {
     peer;
     replacements;
     caller;
+    shares_results = () => false;
     declared = { name: '', methods: [] };
     #failures = new Map(); // with their causes
     #warned = new Set();
@@ -144,7 +145,7 @@ class SimulatedNode {
             cancel_timer();
             pending[how](outcome instanceof errors_1.RpcError ? (0, testing_errors_1.named)(outcome) : outcome);
         };
-        const params = (0, values_1.encode)({ method, args, deadline_ms, caller, trace }, method);
+        const params = (0, values_1.encode)({ method, args, deadline_ms, caller, trace, shared: this.shares_results(method) }, method);
         const id = this.peer.request('invoke', params, { resolve: ending('resolve'), reject: ending('reject'), take: pending.take });
         this.rights.begin(id, caller);
         const expire = () => this.cancel(id, (0, testing_errors_1.node_error)('timeout', `${method}: the deadline has passed`));

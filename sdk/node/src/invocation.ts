@@ -1,6 +1,6 @@
 // Invocation: one running call of a method of this service.
 import { Condition } from './clock';
-import type { RpcError } from './errors';
+import { Errc, RpcError } from './errors';
 import { shortened } from './failure';
 import { INITIAL_CREDIT, type Peer } from './peer';
 import { make_proxy } from './proxy';
@@ -8,11 +8,17 @@ import { Scope } from './scope';
 import type { Call, Caller } from './types';
 import { encode } from './values';
 
+const NO_CALLER =
+  "caller: not available, because all callers share this method's cached results; " +
+  'set cache_scope = "caller" to cache a result for each caller';
+
 /** The params of `invoke`. */
 export interface Invoke {
   method: string;
   args?: unknown;
   caller?: Caller;
+  /** The result is cached for all callers. */
+  shared?: boolean;
   ticket?: number;
   deadline_ms?: number;
   trace?: string;
@@ -57,6 +63,7 @@ export class Invocation extends Scope {
   }
 
   override get caller(): Caller {
+    if (this.#asked.shared) throw new RpcError(Errc.method_failed, NO_CALLER);
     return this.#asked.caller ?? super.caller;
   }
 

@@ -97,6 +97,7 @@ export class ServiceHarness {
     this.#folder = resolve(typeof place === 'string' ? place : fileURLToPath(place));
     this.#settings = new Settings(this.#folder);
     this.#node = new SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id));
+    this.#node.shares_results = (method) => this.#settings.shares_results(method, this.#node.options_of(method));
     this.#reports = new Reports(node_id, () => this.#node.declared.name);
     this.store = store instanceof Store ? store : new Store(store);
     this.fleet = fleet;

@@ -40,6 +40,7 @@ export class SimulatedNode {
   readonly peer: Peer;
   readonly replacements: Replacements;
   caller: Caller;
+  shares_results: (method: string) => boolean = () => false;
   declared: Declared = { name: '', methods: [] };
   readonly #failures = new Map<string, unknown>(); // with their causes
   readonly #warned = new Set<string>();
@@ -169,7 +170,7 @@ export class SimulatedNode {
       cancel_timer();
       pending[how](outcome instanceof RpcError ? named(outcome) : outcome);
     };
-    const params = encode({ method, args, deadline_ms, caller, trace }, method);
+    const params = encode({ method, args, deadline_ms, caller, trace, shared: this.shares_results(method) }, method);
     const id = this.peer.request('invoke', params, { resolve: ending('resolve'), reject: ending('reject'), take: pending.take });
     this.rights.begin(id, caller);
     const expire = (): void => this.cancel(id, node_error('timeout', `${method}: the deadline has passed`));

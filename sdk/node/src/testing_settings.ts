@@ -1,10 +1,10 @@
-// What the test kit takes from service.toml: `config`, `vars`, `events`, `role` and `promote_late_calls`.
+// What the test kit takes from service.toml: `config`, `vars`, `events`, `methods`, `role` and `promote_late_calls`.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Rights } from './testing_rights';
 import { read_toml, type Table } from './testing_toml';
 import { value_of_var } from './testing_vars';
-import type { Role } from './types';
+import type { MethodOptions, Role } from './types';
 import { is_object } from './values';
 
 export class Settings {
@@ -32,6 +32,13 @@ export class Settings {
     const keys = Object.keys(table).filter((each) => (event === 'reset' ? each.includes(':') : each === key));
     if (keys.length === 0) throw new TypeError(`deliver: events in ${this.#file} has no handler for ${event}`);
     return [...new Set(keys.map((each) => String(table[each])))].sort();
+  }
+
+  /** Whether a node would cache one result of the method for all callers. */
+  shares_results(method: string, declared: MethodOptions | undefined): boolean {
+    const { cache_ttl = 0, cache_scope, role, stream } = { ...declared, ...(this.#table('methods')[method] as MethodOptions) };
+    const is_cached = /[1-9]/.test(String(cache_ttl)); // a number, or a text such as "30s"
+    return is_cached && cache_scope !== 'caller' && role !== 'admin' && !stream;
   }
 
   rights(node_id: string): Rights {

@@ -73,6 +73,7 @@ export interface Caller {
 
 /** The second parameter of a method. */
 export interface Call {
+  /** Throws in a method whose cached results are shared between callers; see `cache_scope`. */
   readonly caller: Caller;
   /** Calls for this caller wherever it is used. Give it to shared queues and callbacks, where `this.proxy` may act for another. */
   readonly proxy: ServiceProxy;

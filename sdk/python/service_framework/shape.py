@@ -14,7 +14,7 @@ from datetime import datetime, timedelta
 from decimal import Decimal
 from typing import Any, Callable, NamedTuple
 
-from .enum_form import enum_forms
+from .enum_form import enum_aliases, enum_forms
 from .misfit import Misfit, expected, misfit
 from .text_form import TEXT_FORMS, TextForm, read_datetime, unfrozen
 
@@ -128,7 +128,7 @@ def _one_of(forms: list[tuple[Any, Any]], shown: int) -> Shape:
             raise misfit(f"expected {wanted}")
         return members[_key(value)]
 
-    return Shape({**schema, "enum": values}, wanted, read)
+    return Shape({**schema, "enum": values, **enum_aliases(list(zip(values, members.values())))}, wanted, read)
 
 
 def _key(value: Any) -> tuple[bool, Any]:
@@ -154,7 +154,8 @@ def _flags_shape(kind: type[enum.Flag], one: Shape) -> Shape:
             raise expected(one.wanted, value)
         return functools.reduce(operator.or_, map(one.read, value.split("|")))
 
-    return Shape({"examples": one.schema["enum"]}, one.wanted, read)
+    aliases = {name: flag.value for name, flag in kind.__members__.items()}
+    return Shape({"examples": one.schema["enum"], "x-aliases": aliases}, one.wanted, read)
 
 
 def literal_shape(*literals: Any) -> Shape:

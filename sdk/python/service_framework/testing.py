@@ -31,6 +31,7 @@ from .call_context import Caller
 from .codec import to_send
 from .facts import name_of
 from .rpc_error import Errc, RpcError
+from .testing_cache import method_settings
 from .testing_calls import RecordedCall
 from .testing_cluster import EmittedEvent, SimulatedCluster
 from .testing_fleet import Fleet, Outcome
@@ -79,6 +80,7 @@ class ServiceHarness:
         self._welcome = {"node": node_id, "generation": 1, "config": settings, "state": to_send(state, "state")}
         self._data_dir, self._waits = data_dir, (job_wait, io_wait)
         self._node = SimulatedNode(node_id, rights_in(folder, node_id))
+        self._node.method_settings = method_settings(folder)
         self._loop: SimulatedLoop | None = None  # None unless the service runs
         self._undo = contextlib.ExitStack()
         self.calls: list[RecordedCall] = self._node.replacements.calls  # those that the service has made

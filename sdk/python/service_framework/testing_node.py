@@ -28,6 +28,7 @@ from .node import Node, Params
 from .proxy import SimpleLocalProxy
 from .rpc_error import RpcError
 from .source import describe, make
+from .testing_cache import shares_results
 from .testing_calls import Replacements, within
 from .testing_health import CheckHistory
 from .testing_loop import ServiceFailure, SimulatedLoop, owner
@@ -102,6 +103,7 @@ class SimulatedNode:
     def __init__(self, node_id: str, rights: Rights) -> None:
         self._rights = rights
         self.caller = Caller("test", "admin", node_id)
+        self.method_settings: Params = {}  # of service.toml
         self.replacements = Replacements(node_id, self.add_failure, self._warn, rights)
         self.logs: list[LogLine] = []
         self.metrics: dict[str, float] = {}
@@ -180,7 +182,8 @@ class SimulatedNode:
         options: Params = self._methods[method].description if method in self._methods else {}
         seconds = options.get("timeout", CALL_TIMEOUT)
         caller = nested_caller.get(self.caller)
-        context = {"caller": caller._asdict(), "trace": f"00-{secrets.token_hex(16)}-{secrets.token_hex(8)}-01"}
+        context: Params = {"caller": caller._asdict(), "trace": f"00-{secrets.token_hex(16)}-{secrets.token_hex(8)}-01"}
+        context["shared"] = shares_results(options, self.method_settings.get(method, {}))
         return seconds, {"method": method, "args": arguments, "deadline_ms": round(seconds * 1000), **context}
 
     async def call(self, method: str, arguments: Params) -> Any:

@@ -99,7 +99,10 @@ def _dict(key: Any = str, item: Any = Any) -> Shape:
         names = value if keys is None else read_each(keys.read, value, list(value))
         return dict(zip(names, read_each(shape.read, value, list(value.values()))))
 
-    return Shape({"type": "object", "additionalProperties": shape.schema}, "object", read)
+    schema = {"type": "object", "additionalProperties": shape.schema}
+    if keys and (spelling := {word: keys.schema[word] for word in ("format", "x-aliases") if word in keys.schema}):
+        schema["propertyNames"] = spelling
+    return Shape(schema, "object", read)
 
 
 def _key_shape(key: Any) -> Shape:

@@ -100,7 +100,8 @@ class FirstImplementation(unittest.TestCase):
     def test_its_services_write_the_values_of_all(self):
         with FakeNode(OLD) as node:
             methods = {method["name"]: method for method in node.start()["service"]["methods"]}
-            self.assertEqual(methods["all"]["params"]["properties"]["size"], {"enum": ["SMALL", 1], "default": 1})
+            self.assertEqual(methods["all"]["params"]["properties"]["size"],
+                             {"enum": ["SMALL", 1], "x-aliases": {"SMALL": 1}, "default": 1})
             for size in (1, "SMALL"):
                 self.assertEqual(node.invoke("all", size=size), [1, "error", {"1": "error"}, 3])
 

@@ -17,7 +17,7 @@ fi
 cd "$(dirname "$0")"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-"${CXX:-clang++-19}" -std=c++23 -isystem "$include" -I.. ./*.cpp tests/*.cpp "$@" \
+"${CXX:-clang++-19}" -std=c++23 -fdeclspec -isystem "$include" -I.. ./*.cpp tests/*.cpp "$@" \
   -L"$lib" -Wl,-rpath,"$lib" -lp2ptesting -lp2psdk -o "$work/test"
 "$work/test"
 echo "hello: ok"

@@ -203,6 +203,7 @@ CallRecord* CallRunner::start(const MethodEntry& method, CallRequest request, Ca
 CallRecord* CallRunner::start_uncached(const MethodEntry& method, CallRequest request,
                                        CallReceiver& receiver) {
   CallRecord& record = record_for(request, receiver);
+  record.context.is_shared = method.shares_results();
   const bool audits = method.role == Role::admin && audit_ != nullptr;
   try {
     // The one run that serves several callers of a cached method is recorded like the call of a service.

@@ -64,6 +64,8 @@ struct MethodEntry {
   [[nodiscard]] bool is_interchangeable() const noexcept;
   /// Whether results are cached for each user separately.
   [[nodiscard]] bool is_cached_per_caller() const noexcept { return cache_scope == "caller"; }
+  /// Whether one run serves all callers.
+  [[nodiscard]] bool shares_results() const noexcept { return cache != nullptr && !is_cached_per_caller(); }
   /// Converts an array of parameters in declared order to an object by name; returns objects and null
   /// unchanged. Throws invalid_params.
   [[nodiscard]] Value params_by_name(Value params) const;

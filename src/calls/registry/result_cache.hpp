@@ -48,8 +48,13 @@ class MethodCache {
   /// running the method. With `request.bypass_cache` it always runs the method. Home loop.
   [[nodiscard]] virtual std::shared_ptr<OutstandingCall> get_or_run(CallRunner& home, CallRecord& record,
                                                                     CallRequest request) = 0;
-  /// Removes the cached result for these parameters, or all results of the method when null. Home loop.
+  /// Removes the cached results for all spellings of these parameters, or all results of the method when null. Home loop.
   virtual void invalidate(const Value* params) = 0;
+  /// The service is about to get another `config`. Its results end, and new ones stay on this node. Home loop.
+  virtual void begin_change() {}
+  /// A change of its settings has succeeded or failed; `content` is as for `make_method_cache`. Its results end, also
+  /// those of running calls, unless nothing has changed. Home loop.
+  virtual void end_change(std::string_view /*content*/) {}
 };
 
 class ResultCache {

@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "base/json/json.hpp"
 #include "framework/declared_methods.hpp"
 #include "framework/event_handlers.hpp"
 #include "framework/program_times.hpp"
+#include "framework/results_content.hpp"
 
 namespace p2p {
 namespace {
@@ -124,9 +124,7 @@ GenerationPtr LiveService::make_generation(const MethodOverrides& overrides,
     method.options.is_public = entry != nullptr && entry->is_public;
   }
   if (dependencies_.result_cache != nullptr)
-    generation->use_result_cache(
-        *dependencies_.result_cache,
-        dependencies_.node_version + instance_->content_hash() + json::dump(instance_->object().config));
+    generation->use_result_cache(*dependencies_.result_cache, results_content(*this));
   for (const std::string& what : generation->loosened())
     dependencies_.log.warn("Registry", "{}: {}", settings_.file.empty() ? name_ : settings_.file, what);
   return generation;

@@ -18,6 +18,16 @@ void add_overridden_roles(const Generation& generation, Value& params) {
   if (!roles.is_null()) params.set("roles", std::move(roles));
 }
 
+/// Its process also has to know which methods are cached, and for whom.
+void add_overridden_caches(const Generation& generation, Value& params) {
+  Value caches;
+  for (const MethodEntry* method : generation.methods())
+    if (method->cache_ttl_ns != method->info->options.cache_ttl_ns ||
+        method->cache_scope != method->info->cache_scope)
+      caches.set(method->name, Value{{"ttl_ns", method->cache_ttl_ns}, {"scope", method->cache_scope}});
+  if (!caches.is_null()) params.set("caches", std::move(caches));
+}
+
 Value invoke_params(ServiceHost& host, const std::string& method, Value arguments, const Context& context) {
   const auto* record = static_cast<const CallRecord*>(context.owner);
   Value params;
@@ -28,6 +38,7 @@ Value invoke_params(ServiceHost& host, const std::string& method, Value argument
   params.set("caller", Value{{"user", context.caller.user},
                              {"role", role_name(context.caller.role)},
                              {"node", context.caller.node}});
+  if (context.is_shared) params.set("shared", true);
   params.set("ticket", host.ticket_for(context));
   params.set("trace",
              fmt::format(FMT_COMPILE("00-{:016x}{:016x}-{:016x}-{:02x}"), context.trace[0], context.trace[1],
@@ -35,6 +46,7 @@ Value invoke_params(ServiceHost& host, const std::string& method, Value argument
   if (std::string state = context.tracestate(); !state.empty()) params.set("tracestate", std::move(state));
   if (record != nullptr && record->method != nullptr && host.language() == "cpp") {
     add_overridden_roles(*record->method->generation, params);
+    add_overridden_caches(*record->method->generation, params);
     if (record->promotion != nullptr)
       record->promotion->note_call_into_cpp_process(context.caller, *record->method);
   }

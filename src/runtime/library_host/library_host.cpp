@@ -75,11 +75,16 @@ struct LibraryHost::Parts {
     methods.publish(std::move(entry));
   }
 
-  /// `roles`: the member of `invoke`.
-  void use_roles(const Value& roles) {
+  /// `roles` and `caches`: the members of `invoke`.
+  void use_overrides(const Value& roles, const Value& caches) {
     MethodOverrides overrides;
     if (roles.is_object())
       for (const auto& [method, role] : roles.as_object()) overrides[method].role = role_of(role.as_string());
+    if (caches.is_object())
+      for (const auto& [method, cache] : caches.as_object()) {
+        overrides[method].cache_ttl_ns = cache["ttl_ns"].as_int();
+        overrides[method].cache_scope = cache["scope"].as_string();
+      }
     if (overrides == live->settings().methods) return;
     ServiceSettings settings = live->settings();
     settings.methods = std::move(overrides);
@@ -223,7 +228,7 @@ void LibraryHost::on_notification(std::string_view method, Value params, std::si
 void LibraryHost::on_closed(const std::string&, bool) { ::_exit(0); }  // the node has disconnected
 
 void LibraryHost::invoke(std::int64_t id, Value params) {
-  parts_->use_roles(params["roles"]);
+  parts_->use_overrides(params["roles"], params["caches"]);
   const std::string name = text_in(params, "method");
   const MethodEntry* method = parts_->live->generation()->find(name);
   if (method == nullptr)

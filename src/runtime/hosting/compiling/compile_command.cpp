@@ -23,6 +23,7 @@ Arguments compiling_flags(const CompileSetup& setup) {
                   "-fPIC",
                   "-fvisibility=hidden",
                   "-fno-plt",
+                  "-fdeclspec",  // for Context::caller
                   "-Wall",
                   "-Werror=return-type",
                   "-Werror=unused-result",

@@ -20,7 +20,7 @@ TEST(CompileCommand, one_source_is_compiled_and_linked_in_one_go) {
   ASSERT_EQ(commands.size(), 1u);
   EXPECT_EQ(
       shell_line(commands[0]),
-      "clang++-19 -std=c++23 -O1 -g1 -fPIC -fvisibility=hidden -fno-plt -Wall -Werror=return-type "
+      "clang++-19 -std=c++23 -O1 -g1 -fPIC -fvisibility=hidden -fno-plt -fdeclspec -Wall -Werror=return-type "
       "-Werror=unused-result -Wno-undefined-var-template -fdebug-compilation-dir=/srv/services -I. -isystem "
       "/sdk/include -MD -MF /w/depends-0 a/main.cpp -shared -fuse-ld=lld-19 -Wl,--undefined-version "
       "-Wl,-z,defs "
