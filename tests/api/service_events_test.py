@@ -113,7 +113,7 @@ class ServiceEvents(ClusterCase):
         second = self.join(first, ear=talker("shop.sold", "shop.ended"))
         both = [["ear", second.id, None], ["shop", first.id, None]]
         first.wait_call("shop/emit", sold, both)
-        first.wait_log("event node:joined: take failed")
+        first.wait_log("event node:joined: watch.take failed")
         rows = {row["name"]: row.get("events") for row in first.get("/services").json["services"]}
         self.assertEqual((rows["ear"]["shop.sold"], rows["watch"]), ("take", {"node:*": "take"}))
 

@@ -47,8 +47,8 @@ Result<void> read_emission(NodeMethods::Call& call, Emission& event) {
               "data: over the limit of 1 MiB of JSON; let subscribers fetch it with a call");
 }
 
-Value delivery_row(const EventHandler& handler, std::string_view node, const std::optional<Error>& error) {
-  Value row{{"service", handler.service}, {"node", node}, {"error", nullptr}};
+Value delivery_row(const std::string& service, std::string_view node, const std::optional<Error>& error) {
+  Value row{{"service", service}, {"node", node}, {"error", nullptr}};
   if (!error) return row;
   const ErrorEntry& entry = error_entry(error->code());
   Value data = error->detail().is_object() ? error->detail() : Value();
@@ -58,6 +58,8 @@ Value delivery_row(const EventHandler& handler, std::string_view node, const std
 }
 
 void reply_to_sender(Emission& event) {
+  std::ranges::sort(event.deliveries, {},
+                    [](const Value& row) -> const std::string& { return row["service"].as_string(); });
   for (const Value& service : event.required) {
     const auto row =
         std::ranges::find_if(event.deliveries, [&](const Value& each) { return each["service"] == service; });
@@ -73,27 +75,39 @@ void reply_to_sender(Emission& event) {
   event.reply(Value(std::move(event.deliveries)));
 }
 
+/// A sender that subscribes to its own events is not down when it emits them in initialize() or cleanup().
+void add_subscribers_that_are_down(const EmitParts& parts, const std::vector<EventHandler>& handlers,
+                                   std::string_view sender, Emission& event) {
+  for (const KnownService* known : parts.directory.current().subscribers_of(event.name))
+    if (known->name != sender &&
+        !std::ranges::binary_search(handlers, known->name, {}, &EventHandler::service))
+      event.deliveries.push_back(delivery_row(known->name, "", parts.reports.note_down(event.name, *known)));
+}
+
 }  // namespace
 
-void emit_event(Subscribers& subscribers, HandlerCalls& calls, NodeMethods::Call call,
-                NodeMethods::Reply reply) {
+void emit_event(const EmitParts& parts, NodeMethods::Call call, NodeMethods::Reply reply) {
   const auto event = std::make_shared<Emission>();
   if (auto read = read_emission(call, *event); !read) return reply(fail(std::move(read.error())));
   event->reply = std::move(reply);
-  std::vector<EventHandler> handlers = subscribers.choose(event->name, call.service);
+  std::vector<EventHandler> handlers = parts.subscribers.choose(event->name, call.service);
+  event->deliveries.resize(event->waiting = handlers.size());
+  add_subscribers_that_are_down(parts, handlers, call.service, *event);
   if (handlers.empty()) return reply_to_sender(*event);
   // Any service can subscribe, and the calls that a handler makes have its caller's role.
   if (call.identity->role == Role::admin)
-    call.identity = service_caller(call.service, calls.node_id(), Role::operator_);
-  event->deliveries.resize(event->waiting = handlers.size());
+    call.identity = service_caller(call.service, parts.calls.node_id(), Role::operator_);
   call.options.timeout_ns -= std::min(reply_margin_ns, call.options.timeout_ns / 4);
   for (std::size_t i = 0; i < handlers.size(); ++i) {
     Value data = i + 1 == handlers.size() ? std::exchange(event->data, {}) : event->data;
-    calls.start(std::move(handlers[i]), event->name, std::move(data), call.identity, call.options,
-                [event, i](const auto&... outcome) {
-                  event->deliveries[i] = delivery_row(outcome...);
-                  if (--event->waiting == 0) reply_to_sender(*event);
-                });
+    parts.calls.start(
+        std::move(handlers[i]), event->name, std::move(data), call.identity, call.options,
+        [event, i, &reports = parts.reports, trace = call.options.trace](
+            const EventHandler& handler, std::string_view node, const std::optional<Error>& error) {
+          reports.note_call(event->name, handler, node, error, trace);
+          event->deliveries[i] = delivery_row(handler.service, node, error);
+          if (--event->waiting == 0) reply_to_sender(*event);
+        });
   }
 }
 

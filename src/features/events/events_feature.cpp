@@ -2,6 +2,7 @@
 
 #include "events/emit.hpp"
 #include "events/live_reader.hpp"
+#include "events/unknown_senders.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {
@@ -9,14 +10,30 @@ namespace {
 
 class EventsFeature final : public Feature {
  public:
-  EventsFeature(NodeContext& node, NodeMethods& methods, std::function<void()>& on_change) : node_(node) {
-    methods.add("emit", std::bind_front(emit_event, std::ref(subscribers_), std::ref(calls_)));
-    on_change = [this] { feed_soon(); };
+  EventsFeature(EventsContext& node, NodeMethods& methods, const EventsHooks& hooks)
+      : node_(node), directory_(node, hooks.announce) {
+    methods.add("emit", std::bind_front(emit_event, EmitParts{subscribers_, directory_, calls_, reports_}));
+    hooks.on_change = [this] { feed_soon(); };
+    hooks.idle_services = [this] { return directory_.idle_services(); };
   }
 
-  void tick() override { feed_soon(); }  // not every end of a pause is reported as a change
+  void tick() override {
+    feed_soon();  // not every end of a pause is reported as a change
+    if (node_.is_stopping) return;
+    directory_.tick();
+    reports_.tick();
+    unknown_senders_.tick();
+  }
+  void add_metrics(MetricsText& text) const override { reports_.add_metrics(text); }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    std::vector<FeatureProblem> all = reports_.problems();
+    append_problems(all, unknown_senders_.problems());
+    return all;
+  }
   void finish(Job done) override {
     calls_.cancel_all();
+    reports_.flush();
+    directory_.save();
     done();
   }
 
@@ -58,22 +75,24 @@ class EventsFeature final : public Feature {
     std::optional<LiveReader::Next> next = listener.reader.next(node_.view.events());
     if (!next) return;
     listener.is_busy = true;
+    const TraceId trace = ids_.next();
     calls_.start({slot.service, next->method, "local"}, next->name, std::move(next->data), identity_,
-                 {.trace = ids_.next(), .span = ids_.next_span()},
-                 [this, &listener, name = next->name](const EventHandler& handler, auto, const auto& error) {
-                   if (error)
-                     node_.log.warn("Service." + handler.service,
-                                    "event {}: {} failed and is not retried: {}", name, handler.method,
-                                    error->message());
+                 {.trace = trace, .span = ids_.next_span()},
+                 [this, &listener, trace, name = next->name](
+                     const EventHandler& handler, std::string_view node, const std::optional<Error>& error) {
+                   reports_.note_call(name, handler, node, error, trace);
                    listener.is_busy = false;
                    feed_soon();
                  });
   }
 
-  NodeContext& node_;
+  EventsContext& node_;
   const CallerPtr identity_ = service_caller("node", node_.facts.node_id, Role::operator_);
   TraceIds ids_{{node_.random.next(), node_.random.next()}};
   Subscribers subscribers_{node_};
+  ServiceDirectory directory_;
+  DeliveryReports reports_{node_, directory_};
+  UnknownSenders unknown_senders_{node_, directory_};
   HandlerCalls calls_{node_.services.home_runner()};
   std::map<std::string, Listener> listeners_;  // by service
   bool is_feed_due_ = false;
@@ -81,8 +100,8 @@ class EventsFeature final : public Feature {
 
 }  // namespace
 
-Installed install_events(NodeContext& node, NodeMethods& methods, std::function<void()>& on_change) {
-  return std::make_unique<EventsFeature>(node, methods, on_change);
+Installed install_events(EventsContext& node, NodeMethods& methods, const EventsHooks& hooks) {
+  return std::make_unique<EventsFeature>(node, methods, hooks);
 }
 
 }  // namespace p2p

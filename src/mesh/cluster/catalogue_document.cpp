@@ -370,13 +370,15 @@ std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts
                                   const Value& failed_services, std::vector<std::string> starting_services,
                                   const Value& unhealthy_services, const Value& programs,
                                   const std::vector<std::string>& moving_services,
-                                  const std::vector<std::string>& stopping_services) {
+                                  const std::vector<std::string>& stopping_services,
+                                  const Value& idle_services) {
   Value documents = Value::object();
   for (const CatalogueDocumentPtr& part : parts)
     documents.make_object().emplace_back(part->services.at(0).name, part->hash);
   Value index{{"documents", std::move(documents)}, {"v", 2}};
   if (failed_services.size() > 0) index.set("failed", failed_services);
   if (unhealthy_services.size() > 0) index.set("unhealthy", unhealthy_services);
+  if (idle_services.size() > 0) index.set("idle", idle_services);
   if (programs.is_object()) index.set("programs", programs);
   if (!moving_services.empty()) index.set("moving", string_array(moving_services));
   if (!stopping_services.empty()) index.set("stopping", string_array(stopping_services));

@@ -1,7 +1,7 @@
 // Catalogue documents: the public methods of services as JSON in a canonical form, named by its hash. Each service has
 // a document of its own, and an index of their hashes says which ones a node offers:
 //   {"documents":{"prices":"9f2c41d07be3a816","system":"6d899e83cd4c4ac4"},"failed":{NAME:REASON},
-//    "moving":[NAME],"programs":{...},"starting":[NAME],"stopping":[NAME],"unhealthy":{NAME:REASON},"v":2}
+//    "idle":[...],"moving":[NAME],"programs":{...},"starting":[NAME],"stopping":[NAME],"unhealthy":{NAME:REASON},"v":2}
 // Gossip carries the hash of the index; nodes fetch index and documents over HTTP. Nodes of earlier versions announce
 // one document with all services, and fetch such ones; it has a limit for all services together.
 //
@@ -53,13 +53,11 @@ struct CatalogueIndex {
 };
 /// `parts`: documents of one service each, at most `max_services`. Of `starting_services` as many are named as bring the
 /// number up to that.
-[[nodiscard]] std::string write_catalogue_index(const std::vector<CatalogueDocumentPtr>& parts,
-                                                const Value& failed_services,
-                                                std::vector<std::string> starting_services = {},
-                                                const Value& unhealthy_services = {},
-                                                const Value& programs = {},
-                                                const std::vector<std::string>& moving_services = {},
-                                                const std::vector<std::string>& stopping_services = {});
+[[nodiscard]] std::string write_catalogue_index(
+    const std::vector<CatalogueDocumentPtr>& parts, const Value& failed_services,
+    std::vector<std::string> starting_services = {}, const Value& unhealthy_services = {},
+    const Value& programs = {}, const std::vector<std::string>& moving_services = {},
+    const std::vector<std::string>& stopping_services = {}, const Value& idle_services = {});
 [[nodiscard]] bool is_catalogue_index(std::string_view text) noexcept;
 /// Errors as those of read_catalogue.
 [[nodiscard]] Result<CatalogueIndex> read_catalogue_index(std::string_view text);

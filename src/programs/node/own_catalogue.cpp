@@ -66,7 +66,8 @@ bool OwnCatalogue::is_starting() const {
 }
 
 void OwnCatalogue::update() {
-  timer_ = 0;
+  Value idle = idle_services();
+  loop_.cancel(std::exchange(timer_, 0));  // that may have scheduled another update
   waited_for_checks_ = {};
   const Instant now = loop_.clock().now();
   written_ = written();
@@ -87,16 +88,17 @@ void OwnCatalogue::update() {
   std::vector<std::string> starting = starting_services(), still_starting;
   std::ranges::set_intersection(starting_, starting, std::back_inserter(still_starting));
   const std::vector<std::string> moving = moving_services();
-  // The end of a stop does not lengthen the wait for later announcements, because the withdrawal has done so.
+  // The end of a stop, or a change of an idle service, does not lengthen the wait for later announcements.
   const bool has_news =
       catalogue_hash(write_catalogue_index(parts, failed(), std::move(still_starting), unhealthy(), programs_,
-                                           moving, stopping_)) != index_hash_;
+                                           moving, stopping_, idle_)) != index_hash_;
   std::vector<std::string> stopping = stopping_services(starting);
-  if (!has_news && stopping == stopping_) return;
+  if (!has_news && stopping == stopping_ && idle == idle_) return;
+  idle_ = std::move(idle);
   starting_ = std::move(starting);
   stopping_ = std::move(stopping);
   const std::string text =
-      write_catalogue_index(parts, failed_, starting_, unhealthy(), programs_, moving, stopping_);
+      write_catalogue_index(parts, failed_, starting_, unhealthy(), programs_, moving, stopping_, idle_);
   auto index = std::make_shared<CatalogueDocument>();
   index->hash = catalogue_hash(text);
   if (Result<CatalogueIndex> read = read_catalogue_index(text); read) {  // as other nodes see it

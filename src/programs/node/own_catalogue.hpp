@@ -74,6 +74,9 @@ class OwnCatalogue {
   OwnCatalogue& operator=(const OwnCatalogue&) = delete;
   ~OwnCatalogue() { *alive_ = false; }
 
+  /// Gives the member `idle`, which the feature `events` writes and reads: the services that do not run here.
+  std::function<Value()> idle_services = [] { return Value(); };
+
   /// Schedules an update, because something that the document depends on may have changed.
   void schedule_update();
   /// Sets the member `programs`.
@@ -128,7 +131,7 @@ class OwnCatalogue {
   std::map<std::string, std::string> problems_;          // by service
   std::map<std::string, Kept, std::less<>> kept_;        // documents for earlier versions, by hash
   std::string hash_, index_hash_;
-  Value programs_;
+  Value programs_, idle_;
   Value failed_ = Value::object();                // as announced: {service: reason}
   std::vector<std::string> starting_, stopping_;  // as announced, sorted
   Executor::TimerId timer_ = 0;
