@@ -39,6 +39,12 @@ Value subscriber_error(const ClusterHarness::Subscriber& answer, const std::stri
   }
 }
 
+Value down_error(const std::string& subscriber, const std::string& node) {
+  const Error down(Errc::unavailable, subscriber + " is down: it is not running on " + node,
+                   Value{{"retry_after", 1}, {"sent", false}, {"reason", "no_copy"}});
+  return subscriber_error([&down](const std::string&, const Value&) { throw Error(down); }, {}, {});
+}
+
 Value subscriptions_in(const std::string& file) {
   std::ifstream in(file, std::ios::binary);
   if (!in) throw ServiceFailure(file + " cannot be read");
@@ -51,8 +57,9 @@ Value subscriptions_in(const std::string& file) {
 }  // namespace
 
 struct detail::SimulatedCluster {
-  explicit SimulatedCluster(const ServiceHarness& harness)
-      : fleet([&harness] { return harness.elapsed(); }) {}
+  explicit SimulatedCluster(ServiceHarness& harness)
+      : warn([&harness](const std::string& line) { harness.service().logger.warning("{}", line); }),
+        fleet([&harness] { return harness.elapsed(); }) {}
 
   Value raise_problem(const Value& params) {
     const std::string name = problem_name(params), text = params["text"].as_string();
@@ -84,8 +91,13 @@ struct detail::SimulatedCluster {
     Value rows = Value::array();
     std::map<std::string, Value> errors;
     for (const auto& [subscriber, answer] : subscribers[name.as_string()]) {
-      errors[subscriber] = subscriber_error(answer, full_name, data);
-      rows.push_back({{"service", subscriber}, {"node", node_id}, {"error", errors[subscriber]}});
+      const bool is_down = stopped.contains(subscriber);
+      const Value& error = errors[subscriber] =
+          is_down ? down_error(subscriber, node_id) : subscriber_error(answer, full_name, data);
+      rows.push_back({{"service", subscriber}, {"node", is_down ? "" : node_id}, {"error", error}});
+      if (!error.is_null())
+        warn(fmt::format("event {}: {} {}: {}", full_name, subscriber, is_down ? "missed it" : "failed",
+                         error["data"]["code"].as_string()));
     }
     const Value absent{{"message", "no running copy subscribes to it"}};
     for (const Value& each : required)
@@ -98,6 +110,8 @@ struct detail::SimulatedCluster {
   }
 
   std::string service, node_id, settings_file;
+  std::function<void(const std::string& line)> warn;
+  std::set<std::string> stopped;  // subscribers
   SimulatedStore store;
   SimulatedFleet fleet;
   std::map<std::string, std::string> problems;
@@ -151,6 +165,14 @@ void ClusterHarness::subscribe(const std::string& subscriber, const std::string&
     throw std::invalid_argument("subscribe: expected the name that the service passes to emit, without \"" +
                                 cluster_->service + ".\", got " + event);
   cluster_->subscribers[event][subscriber] = std::move(answer);
+  cluster_->stopped.erase(subscriber);
+}
+
+void ClusterHarness::stop_subscriber(const std::string& subscriber) {
+  if (std::ranges::none_of(cluster_->subscribers,
+                           [&](const auto& each) { return each.second.contains(subscriber); }))
+    throw std::invalid_argument("stop_subscriber: " + subscriber + " is no subscriber; call subscribe first");
+  cluster_->stopped.insert(subscriber);
 }
 
 void ClusterHarness::subscribe(const std::string& subscriber, const std::string& event, const Error& answer) {

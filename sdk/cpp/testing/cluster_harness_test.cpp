@@ -112,6 +112,21 @@ TEST_F(ClusterKit, emit_fails_unless_the_required_subscriber_succeeds) {
   EXPECT_EQ(tally.events().at(2).data, 7);
 }
 
+TEST_F(ClusterKit, a_subscriber_that_is_down_misses_events_and_failures_are_logged) {
+  tally.set_epoch(7);
+  EXPECT_THROW(tally.stop_subscriber("books"), std::invalid_argument);
+  int heard = 0;
+  tally.subscribe("books", "counted", [&heard](const std::string&, const Value&) { ++heard; });
+  tally.stop_subscriber("books");
+  EXPECT_EQ(outcome("announce"), "unavailable");
+  EXPECT_EQ(heard, 0);
+  EXPECT_EQ(tally.logs().back().message, "event tally.counted: books missed it: unavailable");
+  tally.subscribe("books", "counted");
+  tally.subscribe("mail", "counted", Error(Errc::overloaded, "busy"));
+  EXPECT_EQ(outcome("announce"), "ok");
+  EXPECT_EQ(tally.logs().back().message, "event tally.counted: mail failed: overloaded");
+}
+
 TEST_F(ClusterKit, an_event_name_must_not_repeat_the_name_of_the_service) {
   EXPECT_EQ(outcome("say", {{"name", "tally.counted"}}), "invalid_params");
   EXPECT_EQ(outcome("say", {{"name", "tallying.done"}}), "ok");

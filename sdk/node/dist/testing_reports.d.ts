@@ -9,9 +9,11 @@ export declare class Reports {
     #private;
     private readonly node_id;
     private readonly service_name;
+    private readonly warn;
     readonly events: EmittedEvent[];
     readonly problems: Map<string, string>;
     readonly handlers: Handlers;
-    constructor(node_id: string, service_name: () => string);
+    constructor(node_id: string, service_name: () => string, warn: (line: string) => void);
     subscribe(service: string, event: string, answer: Answer): void;
+    stop_subscriber(service: string): void;
 }

@@ -13,21 +13,30 @@ const MOST_PROBLEMS = 50;
 class Reports {
     node_id;
     service_name;
+    warn;
     events = [];
     problems = new Map();
     #subscribers = new Map(); // by event and service
+    #stopped = new Set(); // subscribers
     handlers = {
         emit: ({ name, data, require }) => this.#emit(name, data ?? null, require ?? []),
         raise_problem: ({ name, text }) => this.#raise(problem_name(name), text),
         clear_problem: ({ name }) => this.problems.delete(problem_name(name)),
     };
-    constructor(node_id, service_name) {
+    constructor(node_id, service_name, warn) {
         this.node_id = node_id;
         this.service_name = service_name;
+        this.warn = warn;
     }
     subscribe(service, event, answer) {
         this.#check_event_name(event);
         this.#subscribers.set(event, { ...this.#subscribers.get(event), [service]: answer });
+        this.#stopped.delete(service);
+    }
+    stop_subscriber(service) {
+        if (![...this.#subscribers.values()].some((subscribers) => Object.hasOwn(subscribers, service)))
+            throw new TypeError(`stop_subscriber: ${service} is no subscriber; call subscribe first`);
+        this.#stopped.add(service);
     }
     #raise(name, text) {
         (0, testing_errors_1.check)((0, testing_errors_1.is_text)(text, 1, 500), 'text: expected 1 to 500 bytes');
@@ -52,7 +61,7 @@ class Reports {
         const subscribers = this.#subscribers.get(name) ?? {};
         const deliveries = [];
         for (const service of Object.keys(subscribers).sort())
-            deliveries.push({ service, node: this.node_id, error: await error_of(subscribers[service], event) });
+            deliveries.push(await this.#deliver(service, subscribers[service], event));
         for (const service of required) {
             const error = deliveries.find((row) => row.service === service)?.error;
             if (error === null)
@@ -61,6 +70,16 @@ class Reports {
             throw (0, testing_errors_1.node_error)('unavailable', `event ${event.name}: not confirmed by ${service}: ${why}`, { deliveries });
         }
         return deliveries;
+    }
+    async #deliver(service, answer, event) {
+        const is_down = this.#stopped.has(service);
+        const why = `${service} is down: it is not running on ${this.node_id}`;
+        const error = is_down
+            ? (0, testing_errors_1.node_error)('unavailable', why, { retry_after: 1, sent: false, reason: 'no_copy' })
+            : await error_of(answer, event);
+        if (error)
+            this.warn(`event ${event.name}: ${service} ${is_down ? 'missed it' : 'failed'}: ${error.data?.code}`);
+        return { service, node: is_down ? '' : this.node_id, error };
     }
 }
 exports.Reports = Reports;

@@ -22,6 +22,7 @@ export class Reports {
   readonly events: EmittedEvent[] = [];
   readonly problems = new Map<string, string>();
   readonly #subscribers = new Map<string, Record<string, Answer>>(); // by event and service
+  readonly #stopped = new Set<string>(); // subscribers
   readonly handlers: Handlers = {
     emit: ({ name, data, require }) => this.#emit(name, data ?? null, require ?? []),
     raise_problem: ({ name, text }) => this.#raise(problem_name(name), text),
@@ -31,11 +32,19 @@ export class Reports {
   constructor(
     private readonly node_id: string,
     private readonly service_name: () => string,
+    private readonly warn: (line: string) => void,
   ) {}
 
   subscribe(service: string, event: string, answer: Answer): void {
     this.#check_event_name(event);
     this.#subscribers.set(event, { ...this.#subscribers.get(event), [service]: answer });
+    this.#stopped.delete(service);
+  }
+
+  stop_subscriber(service: string): void {
+    if (![...this.#subscribers.values()].some((subscribers) => Object.hasOwn(subscribers, service)))
+      throw new TypeError(`stop_subscriber: ${service} is no subscriber; call subscribe first`);
+    this.#stopped.add(service);
   }
 
   #raise(name: string, text: unknown): void {
@@ -63,7 +72,7 @@ export class Reports {
     const subscribers = this.#subscribers.get(name) ?? {};
     const deliveries: Delivery[] = [];
     for (const service of Object.keys(subscribers).sort())
-      deliveries.push({ service, node: this.node_id, error: await error_of(subscribers[service], event) });
+      deliveries.push(await this.#deliver(service, subscribers[service], event));
     for (const service of required) {
       const error = deliveries.find((row) => row.service === service)?.error;
       if (error === null) continue;
@@ -71,6 +80,16 @@ export class Reports {
       throw node_error('unavailable', `event ${event.name}: not confirmed by ${service}: ${why}`, { deliveries });
     }
     return deliveries;
+  }
+
+  async #deliver(service: string, answer: Answer, event: { name: string }): Promise<Delivery> {
+    const is_down = this.#stopped.has(service);
+    const why = `${service} is down: it is not running on ${this.node_id}`;
+    const error = is_down
+      ? node_error('unavailable', why, { retry_after: 1, sent: false, reason: 'no_copy' })
+      : await error_of(answer, event);
+    if (error) this.warn(`event ${event.name}: ${service} ${is_down ? 'missed it' : 'failed'}: ${error.data?.code}`);
+    return { service, node: is_down ? '' : this.node_id, error };
   }
 }
 

@@ -28,11 +28,13 @@ class EmittedEvent(NamedTuple):
 
 
 class SimulatedCluster:
-    def __init__(self, store: Store, node_id: str, service_name: Callable[[], str]) -> None:
+    def __init__(self, store: Store, node_id: str, service_name: Callable[[], str], warn: Callable[[str], None]) -> None:
         self.events: list[EmittedEvent] = []
         self.problems: dict[str, str] = {}
         self._store, self._node_id, self._service_name = store, node_id, service_name
         self._subscribers: dict[str, dict[str, Any]] = {}  # by event and service
+        self._stopped: set[str] = set()  # subscribers
+        self._warn = warn
         self._reason, self._failures_left, self._is_applied = "", 0, False
 
     def methods(self) -> dict[str, Callable[..., Any]]:
@@ -51,6 +53,12 @@ class SimulatedCluster:
             raise ValueError("subscribe: expected the name that the service passes to emit, "
                              f'without "{self._service_name()}.", got {event}')
         self._subscribers.setdefault(event, {})[service] = answer
+        self._stopped.discard(service)
+
+    def stop_subscriber(self, service: str) -> None:
+        if not any(service in subscribers for subscribers in self._subscribers.values()):
+            raise ValueError(f"stop_subscriber: {service} is no subscriber; call subscribe first")
+        self._stopped.add(service)
 
     def _fail_if(self, *reasons: str) -> None:
         if self._failures_left > 0 and self._reason in reasons:
@@ -111,14 +119,22 @@ class SimulatedCluster:
             raise node_error(Errc.invalid_params, "data: over the limit of 1 MiB of JSON")
         self.events.append(EmittedEvent(name, data))
         full_name = f"{self._service_name()}.{name}"
-        errors = {service: await _error_of(answer, full_name, to_send(data))
-                  for service, answer in sorted(self._subscribers.get(name, {}).items())}
-        rows = [{"service": service, "node": self._node_id, "error": error} for service, error in errors.items()]
+        rows = [await self._deliver(service, answer, full_name, data)
+                for service, answer in sorted(self._subscribers.get(name, {}).items())]
+        errors = {row["service"]: row["error"] for row in rows}
         for service in require:
             if error := errors.get(service, {"message": "no running copy subscribes to it"}):
                 raise node_error(Errc.unavailable, f"event {full_name}: not confirmed by {service}: {error['message']}",
                                  deliveries=rows)
         return rows
+
+    async def _deliver(self, service: str, answer: Any, event: str, data: Any) -> Params:
+        if is_down := service in self._stopped:
+            answer = node_error(Errc.unavailable, f"{service} is down: it is not running on {self._node_id}",
+                                retry_after=1, sent=False, reason="no_copy")
+        if error := await _error_of(answer, event, to_send(data)):
+            self._warn(f"event {event}: {service} {'missed it' if is_down else 'failed'}: {error['data']['code']}")
+        return {"service": service, "node": "" if is_down else self._node_id, "error": error}
 
 
 def _check_problem_name(name: Any) -> None:

@@ -73,6 +73,19 @@ class Cluster(unittest.TestCase):
         self.assertEqual(self.tally.call("announce"), {"books": None, "mail": Errc.overloaded})
         self.assertEqual(self.tally.events, [("counted", 7)] * 3)
 
+    def test_a_subscriber_that_is_down_misses_events_and_failures_are_logged(self) -> None:
+        self.assertRaisesRegex(ValueError, "no subscriber", self.tally.stop_subscriber, "books")
+        self.tally.subscribe("books", "counted", lambda name, data: self.fail("it is down"))
+        self.tally.subscribe("mail", "counted", RpcError(Errc.conflict, "closed"))
+        self.tally.stop_subscriber("books")
+        _, (books, _) = self.tally.call("say", name="counted")
+        self.assertEqual((books["node"], books["error"]["data"]["reason"]), ("", "no_copy"))
+        self.assertEqual([line.message for line in self.tally.logs if line.level == "warn"],
+                         ["event tally.counted: books missed it: unavailable", "event tally.counted: mail failed: conflict"])
+        self.assertRaisesRegex(RpcError, "not confirmed by books: books is down", self.tally.call, "announce")
+        self.tally.subscribe("books", "counted")
+        self.assertIsNone(self.tally.call("announce")["books"])
+
     def test_an_event_name_must_not_repeat_the_name_of_the_service(self) -> None:
         self.assertRaisesRegex(RpcError, 'omit "tally."', self.tally.call, "say", name="tally.counted")
         for harness in (self.tally, ServiceHarness(Tally)):
