@@ -1,6 +1,9 @@
 """Events that a subscriber rejects are logged without their data, counted, and reported as a problem."""
 
+import json
+import pathlib
 import shutil
+import unittest
 
 from testbed.local import node as harness
 from testbed.local.cluster_kit import ClusterCase
@@ -31,21 +34,30 @@ class Run(BaseService):
         if data.item != "tea":
             raise RpcError(Errc.unavailable, "no " + data.item)
 """
+NODEJS = """
+import { BaseService, takes } from 'p2p-admin-service';
+const sale = takes({ item: { type: 'string' } }, 'item');
+export default class Run extends BaseService {
+  static methods = { on_sold: { public: true, params: takes({ name: { type: 'string' }, data: sale }) } };
+  on_sold() {}
+}
+"""
+NODEJS_HOST = pathlib.Path(__file__).resolve().parents[2] / "sdk/node/dist/main.js"
 SETTINGS = 'events = { "shop.sold" = "on_sold" }\n'
 PRIVATE = "zq7private"
 
 
 class RejectedEvents(ClusterCase):
-    def start(self) -> None:
+    def start(self, billing: dict[str, str] | None = None) -> None:
         self.folders.put("shop", {"main.py": SHOP})
-        self.folders.put("billing", {"main.py": PYTHON, "service.toml": SETTINGS})
+        self.folders.put("billing", billing or {"main.py": PYTHON, "service.toml": SETTINGS})
         self.node = self.coordinator()
         self.node.wait_call("shop/sell", {"data": {"item": "tea"}}, {"billing": None})
         until(lambda: "billing/on_sold" in str(self.node.get("/methods").json), "it is in the catalogue", 30)
 
     def problems(self) -> list[tuple[str, str]]:
         rows = self.node.get("/cluster/problems").json["summary"]
-        return [(row["severity"], row["problem"]) for row in rows if row["kind"] == "event"]
+        return [(row["severity"], row["text"]) for row in rows if row["kind"] == "event"]
 
     def lines(self) -> list[str]:
         return [line for line in self.node.log().splitlines() if "event shop.sold: billing.on_sold" in line]
@@ -75,6 +87,13 @@ class RejectedEvents(ClusterCase):
         self.assertEqual(self.node.call("shop/sell", {"data": None}), {})
         self.assertIn("invalid_params at data.counts.*", self.lines()[0])
         self.assertNotIn(PRIVATE, "".join(self.lines()))
+
+    @unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
+    def test_a_subscriber_in_nodejs_is_reported_in_the_same_way(self) -> None:
+        self.start({"main.mjs": NODEJS, "service.toml": f"command = {json.dumps(['node', str(NODEJS_HOST)])}\n{SETTINGS}"})
+        self.node.call("shop/sell", {"data": {"item": 7}, "times": 3})
+        self.assertEqual(self.problems(), [("problem", "billing keeps rejecting events: shop.sold (invalid_params)")])
+        self.node.wait_log("invalid_params at data.item")
 
 
 if __name__ == "__main__":

@@ -194,6 +194,7 @@ class ServiceEvents(ClusterCase):
                 self.assertEqual(node.call(name + "/emit", {"data": [1]}, role="viewer"), "ear")
             self.assertEqual(node.call("ear/store")[-1][:3], [name + ".sold", [1], f"service:{name}@{node.id}"])
             self.assertEqual(node.call(name + "/emit", {"data": "raise"}), "conflict")
+            node.wait_log(f"event {name}.sold: ear.take failed on {node.id}: conflict")
 
 
 if __name__ == "__main__":

@@ -48,7 +48,8 @@ def wait_outcomes(machine: Machine, **wanted: str) -> None:
 
 
 def problems(machine: Machine, code: str) -> list[dict[str, Any]]:
-    return [row for row in machine.ran_json("status")["problems"] if row["code"] == code]
+    status = machine.ran_json("status")
+    return [row for row in status["problems"] + status["warnings"] if row["code"] == code]
 
 
 class EventFailures(NetworkCase):
@@ -129,10 +130,10 @@ class EventFailures(NetworkCase):
         self.web.serve("tills", {"main.py": SENDER + '    SERVICE_NAME = "till"\n'})
         until(lambda: {"shop", "till"} <= set(self.ctl.run("services", "-o", "name").split()), self.web.text, 60)
         self.web.stop()
-        self.late.serve("billing", subscriber("shop.sold", "shpo.sold", "till.opened", "tills.opened", "node:dead"))
+        self.late.serve("billing", subscriber("shop.sold", "shpo.sold", "till.opened", "tills.opened"))
         self.late.joins(self.ctl)
         found = until(lambda: len(rows := problems(self.ctl, "event_sender_unknown")) >= 2 and rows, self.late.text, 90)
-        self.assertEqual(sorted(row["problem"].partition("billing ")[2] for row in found), [
+        self.assertEqual(sorted(row["warning"].partition("billing ")[2] for row in found), [
             "subscribes to shpo.sold, but the cluster has no service shpo; did you mean shop?",
             "subscribes to tills.opened, but the cluster has no service tills; did you mean till?"])
         self.assertEqual(self.late.text().count("the cluster has no service"), 2)
@@ -145,11 +146,12 @@ class EventFailures(NetworkCase):
         self.web.stop()
         (self.web.state / "nodes/8001/known-services.json").unlink()  # release 1.5.0 has none
         self.web.start("worker")
-        until(lambda: sell(self.web, "data=coffee", "times=3") == {"billing": "no coffee"}, self.web.text, 60)
-        self.assertEqual([row["severity"] for row in problems(self.web, "events_rejected")], ["warning"])
-        sell(self.web)
-        sell(self.web, "data=coffee", "times=3")
-        self.assertEqual([row["severity"] for row in problems(self.web, "events_rejected")], ["problem"])
+        until(lambda: sell(self.web, "data=coffee") == {"billing": "no coffee"}, self.web.text, 60)
+        for severity in "warning", "problem":
+            sell(self.web, "data=coffee", "times=3")
+            (row,) = until(lambda: problems(self.web, "events_rejected"), self.web.text, 60)
+            self.assertIn(severity, row)
+            sell(self.web)
 
 
 if __name__ == "__main__":

@@ -50,7 +50,7 @@ std::vector<Row> read_service_rows(const Value& rows) {
   if (!rows.is_array()) return all;
   for (const Value& given : rows.as_array()) {
     if (all.size() == KnownServices::max_services) break;
-    Result<Row> row = from_stored<Row>(given);
+    Result<Row> row = from_response<Row>(given);  // a later release may add members
     if (row && is_service_name(row->name) && row->folder.size() <= max_known_word)
       all.push_back(*std::move(row));
   }
