@@ -14,7 +14,7 @@ CREDENTIALS = ("/auth/token", "/auth/join", "/auth/claim")
 # What a worker's certificate opens. Orders to nodes are the coordinator's, and so is a link's WebSocket-like upgrade.
 OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/access"), ("POST", "/peer/certificate"),
                 ("GET", "/peer/reachability"), ("GET", "/peer/catalog/{catalog}"), ("POST", "/peer/catalog"),
-                ("POST", "/peer/inventory"), ("POST", "/peer/audit"),
+                ("POST", "/peer/inventory"), ("POST", "/peer/audit"), ("GET", "/peer/idle-services"),
                 ("GET", "/peer/traces/0af7651916cd43dd8448eb211c80319c"), ("GET", "/peer/pages/probe/index.html"),
                 ("GET", f"/peer/packages/{'0' * 64}/0"), ("GET", "/peer/deployments"), ("POST", "/peer/deployments"),
                 ("GET", f"/peer/package-index/{'0' * 64}"), ("POST", f"/peer/package-chunks/{'0' * 64}"),

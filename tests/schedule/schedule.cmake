@@ -55,6 +55,8 @@ slow(60 api.python_update)
 slow(360 api.unused_environments)
 slow(30 network.recovered_programs)
 slow(40 api.crashes)
+slow(15 api.rejected_events)
+slow(170 network.event_failures)
 slow(60 browser.application)
 slow(45 cli.jobs api.catalogue api.cluster api.cluster_join api.health_routing api.service_events api.host_cpp api.host_reload api.threads
   guide.write-a-service network.ca_rotation network.doctor network.expired python simulation)

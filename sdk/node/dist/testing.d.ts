@@ -76,6 +76,8 @@ export declare class ServiceHarness {
     fail_store(reason: Fault, options?: FaultOptions): void;
     /** Makes `subscriber` receive the service's `event` ("sold"). It succeeds unless `answer` is or throws an RpcError. */
     subscribe(subscriber: string, event: string, answer?: Answer): void;
+    /** Makes it miss all events, like a subscriber that is down, until it subscribes again. */
+    stop_subscriber(subscriber: string): void;
     /** Sets the caller of later calls; at first "test" with the role "admin". */
     call_as(user: string, role: Role): void;
     /** Runs initialize() and the first run of the timers. If it rejects, the service does not run. */

@@ -65,7 +65,7 @@ class ServiceHarness {
         this.#settings = new testing_settings_1.Settings(this.#folder);
         this.#node = new testing_node_1.SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id));
         this.#node.shares_results = (method) => this.#settings.shares_results(method, this.#node.options_of(method));
-        this.#reports = new testing_reports_1.Reports(node_id, () => this.#node.declared.name);
+        this.#reports = new testing_reports_1.Reports(node_id, () => this.#node.declared.name, (message) => this.logs.push({ level: 'warn', message, fields: {} }));
         this.store = store instanceof testing_store_1.Store ? store : new testing_store_1.Store(store);
         this.fleet = fleet;
         this.calls = this.#node.replacements.calls;
@@ -109,6 +109,10 @@ class ServiceHarness {
     /** Makes `subscriber` receive the service's `event` ("sold"). It succeeds unless `answer` is or throws an RpcError. */
     subscribe(subscriber, event, answer) {
         this.#reports.subscribe(subscriber, event, answer);
+    }
+    /** Makes it miss all events, like a subscriber that is down, until it subscribes again. */
+    stop_subscriber(subscriber) {
+        this.#reports.stop_subscriber(subscriber);
     }
     /** Sets the caller of later calls; at first "test" with the role "admin". */
     call_as(user, role) {

@@ -98,7 +98,11 @@ export class ServiceHarness {
     this.#settings = new Settings(this.#folder);
     this.#node = new SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id));
     this.#node.shares_results = (method) => this.#settings.shares_results(method, this.#node.options_of(method));
-    this.#reports = new Reports(node_id, () => this.#node.declared.name);
+    this.#reports = new Reports(
+      node_id,
+      () => this.#node.declared.name,
+      (message) => this.logs.push({ level: 'warn', message, fields: {} }),
+    );
     this.store = store instanceof Store ? store : new Store(store);
     this.fleet = fleet;
     this.calls = this.#node.replacements.calls;
@@ -149,6 +153,11 @@ export class ServiceHarness {
   /** Makes `subscriber` receive the service's `event` ("sold"). It succeeds unless `answer` is or throws an RpcError. */
   subscribe(subscriber: string, event: string, answer?: Answer): void {
     this.#reports.subscribe(subscriber, event, answer);
+  }
+
+  /** Makes it miss all events, like a subscriber that is down, until it subscribes again. */
+  stop_subscriber(subscriber: string): void {
+    this.#reports.stop_subscriber(subscriber);
   }
 
   /** Sets the caller of later calls; at first "test" with the role "admin". */

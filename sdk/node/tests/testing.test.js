@@ -186,6 +186,24 @@ test('an event fails unless the required subscribers succeed', async (t) => {
   await assert.rejects(emit('absent'), /no running copy/);
 });
 
+test('a subscriber that is down misses events, and failures are logged', async (t) => {
+  const { kit, run } = await start(t);
+  const emit = (...require) => run((shop) => cluster.emit(shop, 'sold', 3, { require }));
+  assert.throws(() => kit.stop_subscriber('billing'), /no subscriber/);
+  kit.subscribe('billing', 'sold', () => assert.fail('it is down'));
+  kit.subscribe('mail', 'sold', new RpcError(Errc.conflict, 'full'));
+  kit.stop_subscriber('billing');
+  const [{ node, error }] = await emit();
+  assert.deepEqual([node, error.data.code, error.data.reason], ['', 'unavailable', 'no_copy']);
+  assert.deepEqual(
+    kit.logs.filter(({ level }) => level === 'warn').map(({ message }) => message),
+    ['event shop.sold: billing missed it: unavailable', 'event shop.sold: mail failed: conflict'],
+  );
+  await assert.rejects(emit('billing'), /not confirmed by billing: billing is down/);
+  kit.subscribe('billing', 'sold');
+  await emit('billing');
+});
+
 test('a successor finds the writes and jobs whose responses were lost', async (t) => {
   const { kit, run } = await start(t, { state: ['old'] });
   const heal = (shop) => cluster.start_runbook(shop, 'heal', { key: 'incident' });

@@ -92,7 +92,8 @@ class ServiceHarness:
         if store is not self.store:
             self.store.update(store or {})
         self._folder = folder
-        self._cluster = SimulatedCluster(self.store, node_id, self._service_name)
+        self._cluster = SimulatedCluster(self.store, node_id, self._service_name,
+                                         lambda line: self.logs.append(LogLine("warn", line, {})))
         self.events: list[EmittedEvent] = self._cluster.events  # those that the service has emitted
         self.problems: dict[str, str] = self._cluster.problems  # the texts of those that are raised, by name
         self.fleet = fleet or Fleet()  # machines and runbooks; pass it to the harness of a successor
@@ -119,6 +120,10 @@ class ServiceHarness:
         """Makes `subscriber` receive the service's `event` ("sold"). It succeeds unless `answer` is an RpcError, or a
         function of `name` and `data` that raises one."""
         self._cluster.subscribe(subscriber, event, answer)
+
+    def stop_subscriber(self, subscriber: str) -> None:
+        """Makes it miss all events, like a subscriber that is down, until it subscribes again."""
+        self._cluster.stop_subscriber(subscriber)
 
     def deliver(self, name: str, data: Any = None) -> None:
         """Calls the method that `events` in service.toml gives for `name`. "reset" calls all handlers of the node's events."""

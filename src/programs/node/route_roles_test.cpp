@@ -191,6 +191,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/peer/service", "-----y"},
     {"POST", "/peer/service/preview", "-----y"},
     {"GET", "/peer", "-----y"},
+    {"GET", "/peer/idle-services", "-----y"},
     {"GET", "/traces", "--yyyy"},
     {"GET", "/traces/{trace_id}", "--yyyy"},
     {"GET", "/peer/traces/{trace_id}", "-----y"},

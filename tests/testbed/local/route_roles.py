@@ -180,6 +180,7 @@ ROUTES = [
     ("DELETE", "/admin/broadcast/bc-0", "operator"),
     ("GET", "/traces", "viewer"),
     ("GET", "/traces/0af7651916cd43dd8448eb211c80319c", "viewer"),
+    ("GET", "/peer/idle-services", "node"),
     ("GET", "/peer/traces/0af7651916cd43dd8448eb211c80319c", "node"),
     ("POST", "/auth/join", "open"),
     ("POST", "/auth/claim", "open"),

@@ -43,6 +43,8 @@ class P2P_API ClusterHarness : public ServiceHarness {
   /// Makes `subscriber` receive the service's `event` ("sold"). It succeeds unless `answer` is or throws an Error.
   void subscribe(const std::string& subscriber, const std::string& event, Subscriber answer = {});
   void subscribe(const std::string& subscriber, const std::string& event, const Error& answer);
+  /// Makes it miss all events, like a subscriber that is down, until it subscribes again.
+  void stop_subscriber(const std::string& subscriber);
   [[nodiscard]] std::vector<EmittedEvent> events() const;  ///< those that the service has emitted
   /// Calls the method that `events` in service.toml gives for `name`. "reset" calls all handlers of the node's events.
   void deliver(const std::string& name, const Value& data = Value::object());

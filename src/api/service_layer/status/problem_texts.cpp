@@ -206,7 +206,8 @@ std::string ProblemTexts::hint_of(const ProblemRow& row) const {
   const bool is_raised = row.id.is(ProblemCode::service_raised);
   if (kind == "service" || (row.detail && !is_raised)) return "services " + cell_text(row.service);
   const std::string first = row.nodes.empty() ? "-" : cell_text(row.nodes.front());
-  const std::string logger = is_raised ? "Service." + cell_text(row.service) : std::string(logger_of(kind));
+  std::string logger = is_raised ? "Service." + cell_text(row.service) : std::string(logger_of(kind));
+  if (kind == "event") logger = "Service." + cell_text(row.id.scope.service);
   if (!logger.empty())
     return "logs --logger " + logger + (place(row.nodes).empty() ? "" : " --node " + first);
   if (kind == "boot" || kind == "superseded") return "nodes " + first;

@@ -57,6 +57,9 @@ enum class ProblemCode : std::uint8_t {
   services_folder_invalid,
   service_raised,
   raised_problems_not_saved,
+  events_rejected,
+  events_missed,
+  event_sender_unknown,
   // Deployments and stores
   deployed_files_edited,
   deployed_version_missing,

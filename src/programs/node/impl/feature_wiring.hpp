@@ -7,6 +7,7 @@
 #include "data_archive/data_archive_context.hpp"
 #include "deploy/deploy_context.hpp"
 #include "endpoints/endpoints_context.hpp"
+#include "events/events_context.hpp"
 #include "feature/deployed_data.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/services_folder.hpp"
@@ -44,6 +45,7 @@ struct FeatureWiring {
                            node.health,   node.services_folder, node.actions, vars,
                            notifications, release_tasks};
   EndpointsContext for_endpoints{node, placements};
+  EventsContext for_events{node, inventory, placements};
   HubsContext for_hubs{node, vars, maintenance};
   JobsContext for_jobs{node, inventory, vars, fact_source, placements, maintenance, drain, notifications};
   LeasesContext for_leases{cluster, node.view, node.services, node.services_folder, placements};

@@ -114,7 +114,11 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] { return install_history(*context); },
       reachability,
       hubs,
-      [&] { return install_events(*context, node_methods, node_events->on_change); },
+      [&] {
+        return install_events(wiring->for_events, node_methods,
+                              {node_events->on_change, own_catalogue->idle_services,
+                               [this] { own_catalogue->schedule_update(); }});
+      },
       [&] { return provide(wiring->notifications, install_notify(wiring->for_notify, loop)); },
       [&] { return install_boot_warning(*context); },
       [&] { return install_stall_report(*context); },
