@@ -46,13 +46,15 @@ class ServiceBackup(MachinesTest):
         self.assertNotEqual(other_uid, uid)
         wait_for("the task to end", lambda: not second.run("systemctl list-units --no-legend 'p2p-admin-service-*task*'").out)
 
-    def test_a_python_service_that_shares_the_account_moves_with_its_data(self):
+    def test_a_python_service_moves_with_its_data_under_either_account(self):
         ctl, _, second = self.cluster(workers=2, allow_root=False)
-        ctl.put("/root/ledger/service.toml", "stateful = true\n")
-        ctl.put("/root/ledger/main.py", "from service_framework import BaseService\nclass Run(BaseService): pass\n")
-        ctl.run("p2p_admin deploy /root/ledger --node web-1 --healthy-for 0s")
-        ctl.run("cd /root; echo 42 >rows; tar -c rows | p2p_admin service restore ledger - --node web-2")
-        self.assertEqual(second.read("/var/lib/p2p_admin/nodes/8001/data/ledger/rows"), "42\n")
+        for name, settings, data in (("ledger", 'isolation = "process"', "p2p_admin/nodes/8001/data/ledger"),
+                                     ("books", "", "p2p_admin-services/books@8001")):
+            ctl.put(f"/root/{name}/service.toml", f"stateful = true\n{settings}")
+            ctl.put(f"/root/{name}/main.py", "from service_framework import BaseService\nclass Run(BaseService): pass\n")
+            ctl.run(f"p2p_admin deploy /root/{name} --node web-1 --healthy-for 0s")
+            ctl.run(f"cd /root; echo 42 >rows; tar -c rows | p2p_admin service restore {name} - --node web-2")
+            self.assertEqual(second.read(f"/var/lib/{data}/rows"), "42\n")
 
 
 if __name__ == "__main__":

@@ -34,7 +34,7 @@ class Units(MachinesTest):
 
     @classmethod
     def start_worker(cls):
-        cls.web.run("systemctl enable --now p2p-admin@worker")
+        cls.web.run("systemctl enable --now p2p-admin-launch.socket p2p-admin@worker")
         wait_for("both nodes", lambda: ": 2 alive" in cls.ctl.run("p2p_admin nodes", code=None).out)
 
     def restore(self):
@@ -61,7 +61,7 @@ class Units(MachinesTest):
         self.web.run("mv /root/slow /etc/p2p_admin/services/")
         wait_for("the service", lambda: self.ctl.succeeds("p2p_admin call slow.health_check"))
         self.web.run("systemctl restart p2p-admin@worker")
-        self.web.run("ls /var/lib/p2p_admin/nodes/*/data/slow/saved")
+        self.web.run("ls /var/lib/p2p_admin-services/slow@8001/saved")
         wait_for("its return", lambda: self.ctl.succeeds("p2p_admin call slow.health_check"))
 
     def test_a_node_waits_for_an_address_that_comes_late(self):
