@@ -19,7 +19,8 @@ from testbed.systemd.machines import Machine, Machines, wait_for
 
 LANGUAGES = {"cpp": "pinged/main.cpp", "python": "pinged_py/main.py"}
 ISOLATIONS = {"plain": "process", "control": "process", "account": "account"}
-CALLS, ROUNDS = 4000, 6
+INSIDE = "cpp_inside"   # runs in the node, as a C++ service does in a checkout
+CALLS, CALLS_INSIDE, ROUNDS = 4000, 400_000, 6
 
 
 def deploy(machine: Machine, name: str, source: str, isolation: str) -> None:
@@ -33,6 +34,7 @@ def prepare(machine: Machine) -> None:
     machine.run("dpkg-deb --extract /dev/stdin /", next(images.package().parent.glob("p2p-admin-dev_*.deb")).read_bytes())
     machine.run("p2p_admin setup coordinator")
     deploy(machine, "caller", "caller/main.cpp", "in_process")
+    deploy(machine, INSIDE, LANGUAGES["cpp"], "in_process")
     for language, source in LANGUAGES.items():
         for kind, isolation in ISOLATIONS.items():
             deploy(machine, f"{language}_{kind}", source, isolation)
@@ -52,16 +54,17 @@ def processes(machines: Machines, word: str) -> list[int]:
 
 def cpu_us_per_call(machines: Machines, machine: Machine, service: str) -> float:
     """All share one core: waking another one costs more than the call, and varies more."""
-    pids = processes(machines, "bin/p2p_admin\0") + processes(machines, service)
+    pids = processes(machines, "bin/p2p_admin\0") + ([] if service == INSIDE else processes(machines, service))
+    calls = CALLS_INSIDE if service == INSIDE else CALLS
     for pid in pids:
         os.sched_setaffinity(pid, CORES[:1])
     before = sum(map(cpu_ns, pids))
-    machine.run(f"p2p_admin call caller.many service={service} times={CALLS}")
-    return float(sum(map(cpu_ns, pids)) - before) / CALLS / 1000
+    machine.run(f"p2p_admin call caller.many service={service} times={calls}")
+    return float(sum(map(cpu_ns, pids)) - before) / calls / 1000
 
 
 def series(machines: Machines, machine: Machine) -> list[dict[str, float]]:
-    names = [f"{language}_{kind}" for language in LANGUAGES for kind in ISOLATIONS]
+    names = [INSIDE, *(f"{language}_{kind}" for language in LANGUAGES for kind in ISOLATIONS)]
     machine.run("systemctl reset-failed 'p2p-admin@*' && systemctl restart 'p2p-admin@*'")
     for name in names:
         wait_for(name, lambda: machine.run(f"p2p_admin call {name}.ping && p2p_admin call caller.many service={name}"))
@@ -90,7 +93,7 @@ def account_tables(place: Path, full: bool) -> list[dict[str, Any]]:
                       for pid in processes(machines, "/p2p_runner\0"))
     print(f"\nCPU of node, service and runner per call: {len(runs)} rounds in turns; cgroup controllers: {controllers}")
     print(f"  {'':<18}{'CPU us':>9}{'to plain':>10}   quartiles")
-    rows = [row_of(runs, language, kind) for language in LANGUAGES for kind in ISOLATIONS]
+    rows = [row_of(runs, "cpp", "inside"), *(row_of(runs, language, kind) for language in LANGUAGES for kind in ISOLATIONS)]
     goals = [goal(f"{row['service']}, CPU relative to a plain process", row["cpu_ratio"], 1.05, "x")
              for row in rows if row["service"].endswith("account")]
     goals.append(goal("private memory of a runner", private / 1024, 3, " MiB"))
