@@ -15,6 +15,8 @@ class Invocation extends scope_1.Scope {
     id;
     /** Whether its result was sent. */
     has_returned = false;
+    /** For its result, or for each item of its stream. */
+    trim;
     #peer;
     #asked;
     #began;
@@ -116,7 +118,7 @@ class Invocation extends scope_1.Scope {
             if (this.cancelled)
                 return;
             this.#credit -= 1;
-            this.#peer.notify('$/item', `{"id":${this.id},"items":[${(0, values_1.encode)(item, 'item')}]}`);
+            this.#peer.notify('$/item', `{"id":${this.id},"items":[${(0, values_1.encode)(this.trim ? this.trim(item) : item, 'item')}]}`);
         }
     }
     #send_progress() {

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.validator = validator;
+exports.referenced = referenced;
 // Checks arguments against a JSON Schema, and fills in defaults. The node checks only the names and types of the top level.
 // A schema is compiled once, when the service loads. Messages never quote a value, which may be a secret.
 const errors_1 = require("./errors");
@@ -79,6 +80,13 @@ function rule_check(rule) {
             walk.fail(detail);
     };
 }
+/** What a `$ref` points to; undefined if that is not in `root`. */
+function referenced(root, reference) {
+    const [start, ...steps] = reference
+        .split('/')
+        .map((step) => decodeURIComponent(step).replaceAll('~1', '/').replaceAll('~0', '~'));
+    return steps.reduce((at, step) => at?.[step], start === '#' ? root : undefined);
+}
 class Compiler {
     root;
     #compiled = new Map(); // lets a `$ref` lead back to a schema around it
@@ -138,10 +146,7 @@ class Compiler {
         }
     }
     #resolve(reference) {
-        const [start, ...steps] = reference
-            .split('/')
-            .map((step) => decodeURIComponent(step).replaceAll('~1', '/').replaceAll('~0', '~'));
-        const found = steps.reduce((at, step) => at?.[step], start === '#' ? this.root : undefined);
+        const found = referenced(this.root, reference);
         if (found === undefined)
             throw new TypeError(`$ref ${reference} is not in this schema; use #/$defs/NAME`);
         return found;

@@ -1,5 +1,6 @@
 // Invocation: one running call of a method of this service.
 import { Condition } from './clock';
+import type { Trim } from './declared_result';
 import { Errc, RpcError } from './errors';
 import { shortened } from './failure';
 import { INITIAL_CREDIT, type Peer } from './peer';
@@ -29,6 +30,8 @@ export class Invocation extends Scope {
   readonly id: number;
   /** Whether its result was sent. */
   has_returned = false;
+  /** For its result, or for each item of its stream. */
+  trim: Trim | undefined;
   readonly #peer: Peer;
   readonly #asked: Invoke;
   readonly #began: number;
@@ -138,7 +141,7 @@ export class Invocation extends Scope {
       while (this.#peer.is_congested) await this.#peer.transport.drained();
       if (this.cancelled) return;
       this.#credit -= 1;
-      this.#peer.notify('$/item', `{"id":${this.id},"items":[${encode(item, 'item')}]}`);
+      this.#peer.notify('$/item', `{"id":${this.id},"items":[${encode(this.trim ? this.trim(item) : item, 'item')}]}`);
     }
   }
 

@@ -84,6 +84,14 @@ function rule_check(rule: (value: unknown) => string | undefined): Check {
   };
 }
 
+/** What a `$ref` points to; undefined if that is not in `root`. */
+export function referenced(root: Schema, reference: string): unknown {
+  const [start, ...steps] = reference
+    .split('/')
+    .map((step) => decodeURIComponent(step).replaceAll('~1', '/').replaceAll('~0', '~'));
+  return steps.reduce((at: Untyped, step) => at?.[step], start === '#' ? root : undefined);
+}
+
 class Compiler {
   readonly #compiled = new Map<Schema, Check>(); // lets a `$ref` lead back to a schema around it
 
@@ -140,10 +148,7 @@ class Compiler {
   }
 
   #resolve(reference: string): unknown {
-    const [start, ...steps] = reference
-      .split('/')
-      .map((step) => decodeURIComponent(step).replaceAll('~1', '/').replaceAll('~0', '~'));
-    const found = steps.reduce((at: Untyped, step) => at?.[step], start === '#' ? this.root : undefined);
+    const found = referenced(this.root, reference);
     if (found === undefined) throw new TypeError(`$ref ${reference} is not in this schema; use #/$defs/NAME`);
     return found;
   }

@@ -11,13 +11,16 @@ import types
 from typing import Any, Callable, get_args, get_origin, get_type_hints
 
 from .declaration import BadDeclaration, Options, declared_methods
+from .declared_result import trimmer
 from .hints import signature, unresolved_hints
+from .late_name import with_late_names
 from .legacy import is_legacy
 from .members import REQUIRED, Member, Members, member
 from .nearest import did_you_mean
 from .sendable import can_be_sent
 from .shape import Shape
 from .structure import Unsupported
+from .trimmed_function import trimmed
 from .type_hint import shape_of
 
 Function = Callable[..., Any]
@@ -33,14 +36,17 @@ class Method:
         self.is_async = inspect.iscoroutinefunction(made_by) or inspect.isasyncgenfunction(made_by)
         self.is_stream = inspect.isgeneratorfunction(made_by) or inspect.isasyncgenfunction(made_by)
         try:
-            self.parameters, result = self._read_signature()
+            hints = _hints(function)
+            self.parameters, result = self._read_parameters(hints), self._result(hints.get("return", Any))
             self._check(options)
+            trim = trimmer(self._item_or_result(hints["return"] if "return" in hints else _late_result_hint(made_by)))
         except (TypeError, NameError) as wrong:
             raise BadDeclaration(f"{name}: {wrong}", *_place(made_by)) from wrong
         self.description = {"name": name, **options, "params": self.parameters.schema, **result}
+        if trim:
+            self.function = trimmed(function, trim, self.is_async, self.is_stream)
 
-    def _read_signature(self) -> tuple[Members, dict[str, Any]]:
-        hints = _hints(self.function)
+    def _read_parameters(self, hints: dict[str, Any]) -> Members:
         members: dict[str, Member] = {}
         rest: Shape | None = None
         for name, parameter in signature(self.function).parameters.items():
@@ -51,15 +57,17 @@ class Method:
                 raise TypeError(f"{name} is positional-only, but arguments are passed by name")
             elif parameter.kind is not parameter.VAR_POSITIONAL:
                 members[name] = _member(name, hint, parameter)
-        return Members(members, strict=True, rest=rest), self._result(hints)
+        return Members(members, strict=True, rest=rest)
 
-    def _result(self, hints: dict[str, Any]) -> dict[str, Any]:
+    def _item_or_result(self, hint: Any) -> Any:
+        origin = get_origin(hint)
+        is_iterator = isinstance(origin, type) and issubclass(origin, STREAMS) and get_args(hint)
+        return get_args(hint)[0] if self.is_stream and is_iterator else hint
+
+    def _result(self, hint: Any) -> dict[str, Any]:
         """The schema of the result; empty for a type without one, because each result is checked when it is sent."""
-        hint = hints.get("return", Any)
         try:
-            if self.is_stream and issubclass(get_origin(hint) or object, STREAMS):
-                hint = get_args(hint)[0]
-            return {"result": shape_of(hint).schema}
+            return {"result": shape_of(self._item_or_result(hint)).schema}
         except TypeError as wrong:
             if isinstance(wrong, Unsupported) and isinstance(wrong.kind, type) and not can_be_sent(wrong.kind):
                 self.warning = f"returns {wrong.kind.__name__}, which cannot be sent: calls will fail"
@@ -90,6 +98,11 @@ def _hints(function: Function) -> dict[str, Any]:
                 if name != "return" and not is_legacy():
                     raise
         return hints
+
+
+def _late_result_hint(function: Function) -> Any:
+    hint = unresolved_hints(function).get("return", Any) if inspect.isroutine(function) else Any
+    return with_late_names(hint, getattr(function, "__globals__", {}))
 
 
 def _place(function: Function) -> tuple[str | None, int | None]:

@@ -21,6 +21,34 @@ def model_as_json(value: Any) -> Any:
     return json.loads(value.json(by_alias=True))
 
 
+def model_hints(kind: Any) -> dict[str, Any]:
+    """The types of its fields, by their names in JSON. A root model has only `__root__`."""
+    if not hasattr(kind, "model_fields"):
+        return {field.alias: field.outer_type_ for field in kind.__fields__.values()}
+    if getattr(kind, "__pydantic_root_model__", False):
+        return {"__root__": kind.model_fields["root"].annotation}
+    computed = kind.__pydantic_decorators__.computed_fields
+    hints = {field.info.alias or name: field.info.return_type for name, field in computed.items()}
+    for name, field in kind.model_fields.items():
+        if not field.exclude:  # a dict in place of the model may have either name
+            hints[name] = hints[field.serialization_alias or name] = field.annotation
+    return hints
+
+
+def as_declared_model(kind: Any, value: Any) -> Any:
+    """An object of a model of pydantic 2 as `kind` writes it, which leaves out the fields of subclasses at any depth.
+    None for other values, and if a field has a value of another type, which pydantic would write whole."""
+    if not hasattr(kind, "model_validate") or not isinstance(value, kind.__pydantic_generic_metadata__["origin"] or kind):
+        return None
+    try:
+        if type(value) is kind:
+            return value.model_dump(mode="json", by_alias=True, warnings="error")
+        excluded = {name for name, field in type(value).model_fields.items() if field.exclude}
+        return kind.__pydantic_serializer__.to_python(value, mode="json", by_alias=True, exclude=excluded, warnings="error")
+    except (ValueError, RuntimeError, TypeError):  # TypeError: a model_dump without this option
+        return None
+
+
 def model_shape(kind: Any) -> Shape:
     is_new = hasattr(kind, "model_validate")
     validate = kind.model_validate if is_new else kind.parse_obj

@@ -1,0 +1,187 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.trimmer = trimmer;
+// Trims a result to the members that its schema declares, so that a subclass or a database's row cannot add any. It checks
+// nothing else. A value without other members is not copied.
+const node_util_1 = require("node:util");
+const validation_1 = require("./validation");
+const value_rules_1 = require("./value_rules");
+const values_1 = require("./values");
+const MOST_LEVELS = 64; // beyond what can be sent
+/** Undefined for a schema that restricts no object's members. */
+function trimmer(schema) {
+    if (!schema || !/"(properties|patternProperties|additionalProperties)":/.test(JSON.stringify(schema)))
+        return undefined;
+    const shape = new Shapes(schema).of([[schema]]);
+    return (value) => shape.trim(value, MOST_LEVELS);
+}
+class Shapes {
+    root;
+    #numbers = new Map();
+    #known = new Map(); // lets a `$ref` lead back to a schema around it
+    constructor(root) {
+        this.root = root;
+    }
+    /** For a value that has all the schemas of one of the choices. */
+    of(choices) {
+        const key = choices.map((all) => all.map((schema) => this.#number(schema))).join(';');
+        const shape = this.#known.get(key) ??
+            new Shape(this, choices.flatMap((all) => this.#variants({ allOf: all }, [])));
+        this.#known.set(key, shape);
+        return shape;
+    }
+    #number(schema) {
+        if (!this.#numbers.has(schema))
+            this.#numbers.set(schema, this.#numbers.size);
+        return this.#numbers.get(schema);
+    }
+    #variants(schema, around) {
+        if (!(0, values_1.is_object)(schema) || around.includes(schema))
+            return [[]];
+        const inside = (part) => this.#variants(part, [...around, schema]);
+        const { $ref, allOf = [], anyOf, oneOf } = schema;
+        const factors = allOf.map(inside);
+        if (typeof $ref === 'string')
+            factors.push(inside((0, validation_1.referenced)(this.root, $ref)));
+        for (const choices of [anyOf, oneOf])
+            if (choices)
+                factors.push(choices.flatMap(inside));
+        return factors.reduce((made, next) => made.flatMap((left) => next.map((right) => [...left, ...right])), [[schema]]);
+    }
+}
+function allows(variant, type) {
+    return variant.every((part) => {
+        const values = 'const' in part ? [part.const] : part.enum;
+        if (values && !values.some((value) => typeof value === 'object' && value !== null))
+            return false;
+        return part.type === undefined || [part.type].flat().includes(type);
+    });
+}
+class Shape {
+    shapes;
+    #objects;
+    #arrays;
+    #prefix; // items that have a schema of their own
+    #items = [];
+    constructor(shapes, variants) {
+        this.shapes = shapes;
+        this.#objects = variants.filter((each) => allows(each, 'object')).map((each) => new ObjectShape(shapes, each));
+        this.#arrays = variants.filter((each) => allows(each, 'array'));
+        this.#prefix = Math.max(0, ...this.#arrays.flat().map((part) => part.prefixItems?.length ?? 0));
+    }
+    trim(value, levels) {
+        if (typeof value !== 'object' || value === null || levels === 0)
+            return value;
+        if (Array.isArray(value))
+            return this.#trim_items(value, levels - 1);
+        if (Object.getPrototypeOf(value) !== Object.prototype || 'toJSON' in value) {
+            if (node_util_1.types.isUint8Array(value) || node_util_1.types.isDate(value))
+                return value;
+            if (typeof value.toJSON === 'function')
+                return this.trim(value.toJSON(), levels - 1);
+            if (node_util_1.types.isSet(value))
+                return this.#trim_items([...value], levels - 1);
+            if (node_util_1.types.isMap(value) && [...value.keys()].every((key) => typeof key === 'string'))
+                return this.trim(Object.fromEntries(value), levels);
+            if (Object.prototype.toString.call(value) !== '[object Object]')
+                return value; // it cannot be sent
+        }
+        // One row where a list is declared is still trimmed.
+        if (this.#objects.length === 0)
+            return this.#arrays.length > 0 ? this.#item(this.#prefix).trim(value, levels - 1) : value;
+        return this.#objects.reduce((best, next) => (next.fit(value) > best.fit(value) ? next : best)).trim(value, levels - 1);
+    }
+    #trim_items(items, levels) {
+        let trimmed = items;
+        for (let index = 0; index < items.length; index++) {
+            const item = items[index];
+            if (typeof item !== 'object')
+                continue;
+            const kept = this.#item(Math.min(index, this.#prefix)).trim(item, levels);
+            if (kept === item)
+                continue;
+            if (trimmed === items)
+                trimmed = [...items];
+            trimmed[index] = kept;
+        }
+        return trimmed;
+    }
+    /** Where one row is declared, each of a list is trimmed. */
+    #item(index) {
+        if (this.#arrays.length === 0)
+            return this;
+        this.#items[index] ??= this.shapes.of(this.#arrays.map((variant) => variant.flatMap((part) => part.prefixItems?.[index] ?? part.items ?? [])));
+        return this.#items[index];
+    }
+}
+class ObjectShape {
+    shapes;
+    #declared = new Map(); // the schemas of each member
+    #members = new Map();
+    #patterns;
+    #required;
+    #additional; // undefined: other members are left out
+    #others;
+    constructor(shapes, parts) {
+        this.shapes = shapes;
+        for (const [name, schema] of parts.flatMap((part) => Object.entries(part.properties ?? {})))
+            this.#declared.set(name, [...(this.#declared.get(name) ?? []), schema]);
+        this.#required = parts.flatMap((part) => (Array.isArray(part.required) ? part.required : []));
+        for (const name of this.#required)
+            if (!this.#declared.has(name))
+                this.#declared.set(name, []);
+        this.#patterns = parts
+            .flatMap((part) => Object.entries(part.patternProperties ?? {}))
+            .map(([pattern, schema]) => ({ fits: (0, value_rules_1.matcher)(pattern), schema }));
+        const additional = parts.flatMap((part) => part.additionalProperties ?? []);
+        const lists_members = parts.some((part) => part.properties || part.patternProperties);
+        const is_open = additional.length > 0 ? !additional.includes(false) : !lists_members;
+        this.#additional = is_open ? additional : undefined;
+    }
+    /** Ranks the variants of a union: by their constants, then by their required members, then by the members that they keep. */
+    fit(value) {
+        const names = Object.keys(value);
+        const has_other_constant = (name) => this.#declared
+            .get(name)
+            ?.some((schema) => (schema?.const === undefined ? schema?.enum : [schema.const])?.includes(value[name]) === false);
+        const kept = names.filter((name) => this.#declared.has(name)).length + (this.#additional ? 0.5 : 0);
+        const is_complete = this.#required.every((name) => value[name] !== undefined);
+        return (names.some(has_other_constant) ? 0 : 4) + (is_complete ? 2 : 0) + kept / (names.length + 1);
+    }
+    trim(value, levels) {
+        const names = Object.keys(value);
+        let trimmed;
+        for (let index = 0; index < names.length; index++) {
+            const name = names[index];
+            const shape = this.#members.get(name) ?? this.#member(name);
+            const member = shape && value[name];
+            const kept = typeof member === 'object' ? shape?.trim(member, levels) : member;
+            if (!trimmed && (!shape || !Object.is(kept, member))) {
+                trimmed = {};
+                for (const before of names.slice(0, index))
+                    put(trimmed, before, value[before]);
+            }
+            if (trimmed && shape)
+                put(trimmed, name, kept);
+        }
+        return trimmed ?? value;
+    }
+    /** Undefined for a member that is left out. */
+    #member(name) {
+        const declared = this.#declared.get(name);
+        if (declared)
+            return this.#members.set(name, this.shapes.of([declared])).get(name);
+        const pattern = this.#patterns.find(({ fits }) => fits(name));
+        if (pattern)
+            return this.shapes.of([[pattern.schema]]);
+        if (this.#additional)
+            this.#others ??= this.shapes.of([this.#additional]);
+        return this.#others;
+    }
+}
+function put(object, name, value) {
+    if (name === '__proto__')
+        Object.defineProperty(object, name, { value, enumerable: true });
+    else
+        object[name] = value;
+}
