@@ -44,8 +44,8 @@ class ErrorTable(RpcCase):
     def test_invalid_params(self):
         self.assertError(self.envelope('{"params":{"x":1}}'), 422, "invalid_params", -32602)
 
-    def test_method_failed_has_the_text_of_the_exception(self):
-        answer = self.envelope('{"params":{"text":"disk not found"}}', "/rpc/probe/fail")
+    def test_method_failed_has_the_text_of_the_exception_for_an_administrator(self):
+        answer = self.envelope('{"params":{"text":"disk not found"}}', "/rpc/probe/fail", role="admin")
         self.assertError(answer, 500, "method_failed", -32000)
         self.assertEqual(answer.json["error"]["message"], "disk not found")
 
@@ -55,7 +55,7 @@ class ErrorTable(RpcCase):
             ("/rpc/probe/throw_odd", "{}"),
             ("/rpc/probe/not_a_number", "{}"),
         ):
-            answer = self.envelope(body, path)
+            answer = self.envelope(body, path, role="admin")
             self.assertError(answer, 500, "method_failed", -32000)
             self.assertGreater(len(answer.json["error"]["message"]), 10)
 

@@ -11,8 +11,8 @@ from testbed.wire import until
 class StrictJsonRpc(RpcCase):
     """POST /rpc, with the examples of the JSON-RPC 2.0 specification on methods of the probe."""
 
-    def send(self, body):
-        answer = self.post("/rpc", body if isinstance(body, str) else json.dumps(body))
+    def send(self, body, role="viewer"):
+        answer = self.post("/rpc", body if isinstance(body, str) else json.dumps(body), role)
         return answer.status, (json.loads(answer.body) if answer.body else None)
 
     def assertFailed(self, answer, rpc_code, request_id=None):
@@ -183,7 +183,7 @@ class StrictJsonRpc(RpcCase):
         self.assertEqual((status, answers[0]["error"]["code"]), (200, -32600), answers)
 
     def test_a_failing_call_is_200_with_the_error_of_the_table(self):
-        status, answer = self.send({"jsonrpc": "2.0", "method": "probe/fail", "id": 1})
+        status, answer = self.send({"jsonrpc": "2.0", "method": "probe/fail", "id": 1}, "admin")
         self.assertEqual(status, 200)
         self.assertFailed(answer, -32000, 1)
         self.assertEqual(

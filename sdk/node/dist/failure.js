@@ -59,7 +59,11 @@ function error_document(thrown) {
         return { code, message: (0, values_1.well_formed)(String(message)), data };
     }
     const type = is_error(thrown) ? thrown.name : typeof thrown;
-    return { code: errors_1.Errc.method_failed, message: summary(thrown), data: { type, traceback: traceback_of(thrown) } };
+    return {
+        code: errors_1.Errc.method_failed,
+        message: summary(thrown),
+        data: { type, traceback: traceback_of(thrown), unexpected: true },
+    };
 }
 /** Whether this is how cancelled work normally ends. */
 function is_cancellation(thrown) {

@@ -1,5 +1,5 @@
 // RpcError: the error of a failed call. A method throws it, and its caller, local or remote, gets it.
-// Any other exception reaches the caller as `method_failed`.
+// Any other exception reaches the caller as `method_failed`. An HTTP caller without the admin role does not get its text.
 
 /** The API's error codes that can occur in services; GET /errors/{name} explains each. */
 export const Errc = {

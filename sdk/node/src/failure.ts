@@ -55,7 +55,11 @@ export function error_document(thrown: unknown): ErrorDocument {
     return { code, message: well_formed(String(message)), data };
   }
   const type = is_error(thrown) ? thrown.name : typeof thrown;
-  return { code: Errc.method_failed, message: summary(thrown), data: { type, traceback: traceback_of(thrown) } };
+  return {
+    code: Errc.method_failed,
+    message: summary(thrown),
+    data: { type, traceback: traceback_of(thrown), unexpected: true },
+  };
 }
 
 /** Whether this is how cancelled work normally ends. */

@@ -28,7 +28,7 @@ def rpc_error(error: BaseException) -> RpcError:
         many = f"{len(error.problems)} parameters are wrong: " if len(error.problems) > 1 else ""
         errors = [{"pointer": f"#{one.pointer}", "detail": one.message} for one in error.problems]
         return RpcError(Errc.invalid_params, f"{many}{error}", {"errors": errors})
-    data = {"type": type(error).__name__, "traceback": traceback_of(error)}
+    data = {"type": type(error).__name__, "traceback": traceback_of(error), "unexpected": True}
     main = getattr(sys.modules.get("main"), "__file__", None) or ""
     return RpcError(Errc.method_failed, _advised(error, os.path.dirname(main)), data)
 

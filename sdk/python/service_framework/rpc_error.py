@@ -2,7 +2,8 @@
 
     raise RpcError(Errc.conflict, "the shelves are full")
 
-Any other exception that leaves a method reaches the caller as `method_failed`, with its type and text.
+Any other exception that leaves a method reaches the caller as `method_failed`, with its type and text. An HTTP caller
+without the admin role gets only an id that finds them in the log.
 """
 
 from __future__ import annotations

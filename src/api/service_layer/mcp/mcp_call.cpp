@@ -140,7 +140,7 @@ class ToolCall final : public RpcCall,
     const MethodPath path = *mcp::method_of_tool(tool_);
     const bool is_missing = error.code() == Errc::method_not_found || error.code() == Errc::service_not_found;
     if (!is_missing || api_.node.catalogue()->describe(path.text()) != nullptr)
-      return reply_.send_tool_failure(error);
+      return reply_.send_method_failure(path, error);
     reply_.send_protocol_error(unknown_tool(*api_.node.catalogue(), tool_));
   }
 

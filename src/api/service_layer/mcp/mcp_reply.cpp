@@ -5,6 +5,7 @@
 #include "service_layer/mcp/kept_results.hpp"
 #include "service_layer/mcp/result_size.hpp"
 #include "service_layer/problem.hpp"
+#include "service_layer/rpc/hidden_exception.hpp"
 #include "service_layer/rpc/response_format.hpp"
 
 namespace p2p {
@@ -102,6 +103,12 @@ void McpReply::send_tool_failure(const Error& error) {
   std::string text = object["message"].as_string();
   if (const Value& hint = error.detail()["hint"]; hint.is_string()) text += "\n" + hint.as_string();
   send_tool_failure(text);
+}
+
+void McpReply::send_method_failure(const MethodPath& path, const Error& error) {
+  if (const auto hidden = hide_exception(api_, {caller_->role, path.service, path.text(), trace_}, error))
+    return send_tool_failure(hidden->message());
+  send_tool_failure(error);
 }
 
 void McpReply::send_tool_failure(std::string_view message) { send_content(Content::text, message, {}, true); }

@@ -39,6 +39,8 @@ class McpReply {
   /// Why a tool failed, in words that help an assistant to correct its call.
   void send_tool_failure(const Error& error);
   void send_tool_failure(std::string_view message);
+  /// The same for the error of a method, which may be an exception that the caller must not read.
+  void send_method_failure(const MethodPath& path, const Error& error);
 
   /// Sends a notification before the result, which makes the response a stream.
   void notify(std::string_view method, const Value& params, std::string_view headers);

@@ -9,6 +9,7 @@
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/problem.hpp"
+#include "service_layer/rpc/hidden_exception.hpp"
 
 namespace p2p {
 namespace {
@@ -107,6 +108,13 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   }
 
   std::string_view on_row(FanOutRow row) override {
+    if (row.error) {
+      const Request& request = **request_;
+      const std::string_view service = std::string_view(method_).substr(0, method_.find_first_of("/."));
+      if (auto hidden = hide_exception(owner_.api_, {request.caller->role, service, method_, request.trace},
+                                       *row.error))
+        row.error = std::move(hidden);
+    }
     std::string_view outcome = row.outcome;
     FanOutRow without{.node = row.node, .outcome = row.outcome, .result = {}, .error = {}};
     without.duration_ms = row.duration_ms;

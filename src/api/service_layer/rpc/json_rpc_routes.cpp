@@ -12,6 +12,7 @@
 #include "service_layer/http/request_rate.hpp"
 #include "service_layer/problem.hpp"
 #include "service_layer/rpc/envelope.hpp"
+#include "service_layer/rpc/hidden_exception.hpp"
 #include "service_layer/rpc/rpc_exchange.hpp"
 
 namespace p2p {
@@ -72,9 +73,9 @@ class JsonRpcBatch final : public HttpExchangeListener {
     finish_one();
   }
 
-  void write(BatchEntry& entry, const Result<Value>& result) {
-    if (!result)
-      log_internal_error(api_, entry.path.empty() ? "/rpc" : entry.path, result.error(), call_options_.trace);
+  void write(BatchEntry& entry, Result<Value> outcome) {
+    const Result<Value> result =
+        outcome ? std::move(outcome) : fail(report(entry, std::move(outcome.error())));
     entry.done = true;
     if (!entry.notification && !too_large_) {
       entry.response.clear();  // of a part, if there was no memory for the rest
@@ -107,6 +108,14 @@ class JsonRpcBatch final : public HttpExchangeListener {
   [[nodiscard]] const ClientName& client() const { return client_; }
 
  private:
+  /// Logs the error, and returns what the caller may see of it.
+  Error report(const BatchEntry& entry, Error error) {
+    const std::string_view path = entry.path.empty() ? "/rpc" : std::string_view(entry.path);
+    const FailedCall call{caller_->role, path.substr(0, path.find_first_of("/.")), path, call_options_.trace};
+    if (std::optional<Error> hidden = hide_exception(api_, call, error)) return *std::move(hidden);
+    log_internal_error(api_, path, error, call_options_.trace);
+    return error;
+  }
   void start_call(BatchEntry& entry, Result<Envelope> request) {
     if (request && single_ && is_plain(*request)) entry.shape = EnvelopeShape::plain;
     if (request) request = checked(*std::move(request), entry.shape);
@@ -200,7 +209,7 @@ class JsonRpcBatch final : public HttpExchangeListener {
 };
 
 void BatchEntry::on_result(Result<Value> result) {
-  batch_.write(*this, result);
+  batch_.write(*this, std::move(result));
   batch_.finish_one();
 }
 

@@ -8,6 +8,7 @@
 #include "model/may_have_run.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/problem.hpp"
+#include "service_layer/rpc/hidden_exception.hpp"
 
 namespace p2p {
 
@@ -54,6 +55,8 @@ void RpcExchange::set_format(ResponseFormat format) {
 
 void RpcExchange::run(CallRequest request) {
   if (meta) call_started_ = api_.clock.now();
+  caller_role_ = request.caller->role;
+  service_ = request.path.service;
   in_call_ = true;
   api_.rpc.call(std::move(request), *this);
   in_call_ = false;
@@ -136,8 +139,11 @@ void append_ran_on_headers(const ApiContext& api, const RpcCall& call, std::stri
         .append("\r\n");
 }
 
-int RpcExchange::write_failure(const Error& error) {
-  log_internal_error(api_, request_path_, error, trace_);
+int RpcExchange::write_failure(const Error& failure) {
+  const std::optional<Error> hidden =
+      hide_exception(api_, {caller_role_, service_, request_path_, trace_}, failure);
+  const Error& error = hidden ? *hidden : failure;
+  if (!hidden) log_internal_error(api_, request_path_, error, trace_);
   append_error_headers(error, api_.response_headers);
   asks_to_repeat_ = error.code() == Errc::overloaded && !may_have_run(error).has_value();
   if (style == ResponseStyle::local_call) {

@@ -58,7 +58,7 @@ class RpcExchange final : public RpcCall, public HttpExchangeListener, private d
 
  private:
   void write_ok(const Value& result);
-  int write_failure(const Error& error);
+  int write_failure(const Error& failure);
   void respond(int status, ResponseFormat body_format);
   void finish();
   [[nodiscard]] Error result_too_large();
@@ -81,7 +81,8 @@ class RpcExchange final : public RpcCall, public HttpExchangeListener, private d
   ClientName client_;
   TraceId trace_{};
   Instant started_{};
-  std::string request_path_;
+  Role caller_role_ = Role::none;
+  std::string request_path_, service_;
   Instant call_started_{};  ///< start of the call; set only with ?meta=1
   bool in_call_ = false, done_ = false, watching_ = false, gzip_ = false;
   bool asks_to_repeat_ = false;  // of HttpResponse

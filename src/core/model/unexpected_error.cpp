@@ -1,0 +1,33 @@
+#include "model/unexpected_error.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace p2p {
+namespace {
+
+bool has_unexpected_mark(const Value& detail) { return detail["unexpected"] == Value(true); }
+
+}  // namespace
+
+bool is_unexpected(const Error& error) {
+  if (error.code() == Errc::method_failed && has_unexpected_mark(error.detail())) return true;
+  const Value& deliveries = error.detail()["deliveries"];
+  return deliveries.is_array() && std::ranges::any_of(deliveries.as_array(), [](const Value& row) {
+           return has_unexpected_mark(row["error"]["data"]);
+         });
+}
+
+Error as_unexpected(Error error) {
+  if (error.code() == Errc::method_failed) error.with("unexpected", true);
+  return error;
+}
+
+Error with_inferred_mark(Error error) {
+  const Value& detail = error.detail();
+  const bool is_bare = detail.size() == 0 || (detail.size() == 1 && detail.find("node_id") != nullptr);
+  if (is_bare || detail["type"].is_string()) return as_unexpected(std::move(error));
+  return error;
+}
+
+}  // namespace p2p

@@ -1,0 +1,22 @@
+// Errors that stand for an unexpected exception in a service: method_failed with `"unexpected": true` in the detail.
+//
+// The text of such an error may hold anything, such as SQL with its values. The SDK that catches the exception sets the
+// member, and it stays with the error through nested calls and across nodes. Services get the text. The node that responds
+// to an HTTP caller decides whether that caller does (docs/adr/0094-exceptions-are-hidden-at-the-edge.md).
+#pragma once
+
+#include <p2p/error.hpp>
+
+namespace p2p {
+
+/// Also true for the error of `emit` that repeats a subscriber's exception.
+[[nodiscard]] bool is_unexpected(const Error& error);
+
+/// Marks the error if its code is method_failed.
+[[nodiscard]] Error as_unexpected(Error error);
+
+/// For an error from a node of 1.5.0, which marks none. There, an exception has `type` in Python and Node.js, and no detail
+/// in C++. A deliberate method_failed that looks the same is marked too.
+[[nodiscard]] Error with_inferred_mark(Error error);
+
+}  // namespace p2p
