@@ -10,6 +10,7 @@
 #include "audit/audit_files.hpp"
 #include "audit/audit_reader.hpp"
 #include "audit/reserve_use.hpp"
+#include "audit/secret_params.hpp"
 
 namespace p2p {
 namespace {
@@ -22,7 +23,7 @@ AuditRecord record_of(const AuditEvent& event) {
   record.object = event.object;
   record.outcome = event.outcome;
   record.trace_id = trace_text(event.trace);
-  if (!event.params.is_null()) record.set_params(event.params, true);
+  if (!event.params.is_null()) record.set_params(with_secret_params_masked(event.params), true);
   return record;
 }
 
@@ -48,10 +49,16 @@ bool has_identity_of_service(const AuditedCall& call) {
 }
 
 void set_params_of(AuditRecord& record, const AuditedCall& call) {
-  if (call.shows_params || call.params_sha256.empty())
-    record.set_params(call.params, call.shows_params);
-  else
+  if (!call.shows_params && !call.params_sha256.empty()) {
     record.params_sha256 = call.params_sha256;
+  } else if (starts_command_of_job(call)) {  // its `secrets` and `credential` only name them
+    record.set_params(call.params, call.shows_params);
+  } else if (call.shows_params) {
+    record.set_params(with_secret_params_masked(call.params), true);
+  } else {
+    const Value masked = masked_for_digest(call.params);
+    record.set_params(masked.is_null() ? call.params : masked, false);
+  }
 }
 
 /// The result is not sent, since it may hold a secret that the audit log does not know of. But the nodes that have not
