@@ -143,6 +143,11 @@ class IgnoreRules:
         if not _escapes_only(line, _NEEDED_ESCAPES) and line.rfind(b"\\") > 0:
             self._windows_readings.append(_rule(re.sub(rb"\\(?=[^ ])", b"/", line), number))
 
+    def includes(self, path: str) -> bool:
+        """Whether the last rule that matches this file begins with "!"."""
+        parts = os.fsencode(path).split(b"/")
+        return next((rule.takes_back for rule in reversed(self._rules) if rule.matches(parts, False)), False)
+
     def ignores(self, path: str, is_folder: bool) -> bool:
         """`path` is relative to the folder, with forward slashes."""
         parts = os.fsencode(path).split(b"/")

@@ -171,11 +171,21 @@ Result<void> IgnoreRules::check_windows_paths(std::string_view path, bool is_fol
   return {};
 }
 
-bool IgnoreRules::ignores(std::string_view path, bool is_folder) const {
+const IgnoreRules::Rule* IgnoreRules::deciding_rule(std::string_view path, bool is_folder) const {
   const std::vector<std::string> parts = parts_of(path);
   for (const Rule& rule : std::views::reverse(rules_))
-    if ((is_folder || !rule.only_folders) && fits(rule.parts, parts)) return !rule.takes_back;
-  return false;
+    if ((is_folder || !rule.only_folders) && fits(rule.parts, parts)) return &rule;
+  return nullptr;
+}
+
+bool IgnoreRules::ignores(std::string_view path, bool is_folder) const {
+  const Rule* const rule = deciding_rule(path, is_folder);
+  return rule != nullptr && !rule->takes_back;
+}
+
+bool IgnoreRules::includes(std::string_view path) const {
+  const Rule* const rule = deciding_rule(path, false);
+  return rule != nullptr && rule->takes_back;
 }
 
 }  // namespace p2p

@@ -26,6 +26,8 @@ class IgnoreRules {
 
   /// `path` is relative to the service's folder: "util/text.py".
   [[nodiscard]] bool ignores(std::string_view path, bool is_folder) const;
+  /// Whether the last rule that fits this file begins with `!`.
+  [[nodiscard]] bool includes(std::string_view path) const;
   /// Fails when a rule such as `config\.env`, which means `config.env`, matches `path` if read as a Windows path.
   [[nodiscard]] Result<void> check_windows_paths(std::string_view path, bool is_folder) const;
 
@@ -36,6 +38,8 @@ class IgnoreRules {
     std::size_t line_number = 0;
   };
   static void add_line(std::vector<Rule>& rules, std::string_view line, std::size_t number);
+  /// Null when none fits.
+  [[nodiscard]] const Rule* deciding_rule(std::string_view path, bool is_folder) const;
 
   std::vector<Rule> rules_, windows_readings_;
 };

@@ -17,6 +17,7 @@
 #include "archive/folder_cursor.hpp"
 #include "archive/ignore_rules.hpp"
 #include "archive/libarchive.hpp"
+#include "archive/secret_files.hpp"
 #include "archive/settings_file.hpp"
 #include "base/files/file_io.hpp"
 #include "base/files/unique_fd.hpp"
@@ -329,10 +330,14 @@ Result<Package> pack_folder(const fs::path& folder, const PackageSink& sink,
   return pack_entries(folder, std::string(packed_settings), sink, entries);
 }
 
+Result<std::vector<PackageEntry>> list_unread_entries(const fs::path& folder) {
+  std::vector<std::string> left_out;
+  return Collector(folder, left_out).collect();
+}
+
 Result<std::vector<PackageEntry>> list_folder_entries(const fs::path& folder,
                                                       std::span<const PackageEntry> known) {
-  std::vector<std::string> left_out;
-  Result<std::vector<PackageEntry>> entries = Collector(folder, left_out).collect();
+  Result<std::vector<PackageEntry>> entries = list_unread_entries(folder);
   if (!entries) return entries;
   if (auto size = expected_size(folder, *entries); !size) return fail(size.error());
   FolderCursor cursor(folder);

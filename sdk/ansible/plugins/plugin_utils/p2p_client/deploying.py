@@ -17,6 +17,7 @@ from .folder_commit import commit_members
 from .packages import CHECK_SECONDS, SMALL_PACKAGE_BYTES, Package
 from .results import names_text, warn
 from .rollouts import Deployment, OnProgress, deployment, deployment_of, follow, report_gaps
+from .secret_files import check_ignored_secrets
 from .selection import Selection, Selector, check_selection, nodes
 from .service_archive import pack, spool_file
 from .service_folder import ServiceFolder, is_virtual_environment
@@ -145,6 +146,7 @@ async def deploy(session: Session, /, folder: str | os.PathLike[str], *, name: s
                         max_failures=max_failures, healthy_for_ms=_zero_or_milliseconds(healthy_for), rollback=rollback,
                         replace=replace, file=file)
     source = await blocking(lambda: ServiceFolder(os.fspath(folder), name, file), may_abandon=True)
+    await blocking(lambda: check_ignored_secrets(source), may_abandon=True)
     if _may_be_program(source):
         _warn_of_missing_code(source)
     else:

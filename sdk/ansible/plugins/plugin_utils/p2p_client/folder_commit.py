@@ -1,40 +1,19 @@
-"""The git commit that a package was made from. The rules are those of the command line's folder_commit.cpp: git runs none of
-the programs that a repository's configuration names, and writes nothing."""
+"""The git commit that a package was made from. The rules are those of the command line's folder_commit.cpp."""
 
 from __future__ import annotations
 
 import logging
-import os
 import re
-import subprocess
 from pathlib import Path
 
 from .documents import Document
+from .git_command import GIT_ERRORS, GitFailed, git, is_below_checkout
 
-_GIT_SECONDS = 30
 _MAX_SUBMODULE_DEPTH = 8
 
 
-class _GitFailed(Exception):
-    pass
-
-
-def _git(folder: Path, *words: str) -> str:
-    """Exit status 1 is no error: it means that a query has found nothing."""
-    # A hook of git passes on variables such as GIT_DIR, which name its own repository and not the folder's.
-    environment = {name: value for name, value in os.environ.items()
-                   if not name.startswith("GIT_") or name.startswith("GIT_CONFIG_")}
-    # A partial clone would fetch missing objects, with a command that its configuration chooses.
-    environment |= {"GIT_OPTIONAL_LOCKS": "0", "GIT_NO_LAZY_FETCH": "1", "GIT_ALLOW_PROTOCOL": "none"}
-    ran = subprocess.run(["git", "-C", str(folder), "-c", "core.fsmonitor=", "-c", f"core.hooksPath={os.devnull}", *words],
-                         env=environment, stdin=subprocess.DEVNULL, capture_output=True, timeout=_GIT_SECONDS, check=False)
-    if ran.returncode not in (0, 1):
-        raise _GitFailed("git has failed: " + ran.stderr[:300].decode(errors="replace").partition("\n")[0])
-    return os.fsdecode(ran.stdout)
-
-
 def _records(folder: Path, *words: str) -> list[str]:
-    return [record for record in _git(folder, *words).split("\0") if record]
+    return [record for record in git(folder, *words).split("\0") if record]
 
 
 def _is_left_out(left_out: set[str], path: str) -> bool:
@@ -45,13 +24,13 @@ def _is_left_out(left_out: set[str], path: str) -> bool:
 def _has_uncommitted_files(folder: Path, inner: str, left_out: set[str], depth: int = 0) -> bool:
     """Of `folder / inner`. `inner` is empty, or the path of a submodule with a final "/"."""
     if depth > _MAX_SUBMODULE_DEPTH:
-        raise _GitFailed("its submodules are nested too deeply")
+        raise GitFailed("its submodules are nested too deeply")
     here = folder / inner
-    path_start = len(_git(here, "rev-parse", "--show-prefix")) + 2  # "XY ", and the prefix without its newline
+    path_start = len(git(here, "rev-parse", "--show-prefix")) + 2  # "XY ", and the prefix without its newline
     # `git status` would pass changed files through the commands of filters. A submodule has its own, so it is read below.
     filters = _records(here, "config", "-z", "--name-only", "--get-regexp", r"^filter\.")
     if any("=" in key for key in filters):
-        raise _GitFailed("git has a filter with '=' in its name")
+        raise GitFailed("git has a filter with '=' in its name")
     changes = _records(here, *(word for key in filters for word in ("-c", key + "=")), "status", "--porcelain", "-z",
                        "--no-renames", "--untracked-files=all", "--ignore-submodules=dirty", "--", ".")
     if any(not _is_left_out(left_out, inner + change[path_start:]) for change in changes):
@@ -74,13 +53,13 @@ def commit_members(root: str, left_out: list[str], file: str | None) -> Document
     # The settings file is packed even if .deployignore lists it or its folder.
     ignored = {path for path in left_out if path != file and not (file and path.endswith("/") and file.startswith(path))}
     try:
-        if not any((each / ".git").exists() for each in (folder, *folder.parents)):
+        if not is_below_checkout(folder):
             return {}
-        commit = _git(folder, "rev-parse", "--verify", "--quiet", "HEAD^{commit}").strip()
-        if not re.fullmatch(r"[0-9a-f]{40}|[0-9a-f]{64}", commit) or not _git(folder, "ls-tree", "--name-only", commit):
+        commit = git(folder, "rev-parse", "--verify", "--quiet", "HEAD^{commit}").strip()
+        if not re.fullmatch(r"[0-9a-f]{40}|[0-9a-f]{64}", commit) or not git(folder, "ls-tree", "--name-only", commit):
             return {}
         return {"commit": commit, "commit_is_dirty": _has_uncommitted_files(folder, "", ignored)}
-    except (_GitFailed, OSError, subprocess.TimeoutExpired) as error:
+    except GIT_ERRORS as error:
         # No warning, because a program that turns warnings into errors must be able to deploy without git.
         logging.getLogger("p2p_client").warning("%s: its git commit is not recorded: %s", root, error)
         return {}

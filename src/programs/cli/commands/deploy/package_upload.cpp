@@ -11,6 +11,7 @@
 #include "base/files/file_io.hpp"
 #include "base/text/toml.hpp"
 #include "cli/commands/deploy/chunk_upload.hpp"
+#include "cli/commands/deploy/ignored_secrets.hpp"
 #include "cli/output/cells.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "model/method_path.hpp"
@@ -108,6 +109,7 @@ std::string declared_name_problem(const LocalPackage& package, const std::string
 
 Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::path& folder,
                                      const std::string& file) {
+  if (auto checked = check_ignored_secrets(cli.clock, folder); !checked) return fail(checked.error());
   std::string bytes;
   Result<UniqueFd> spool;
   std::size_t spooled = 0;
