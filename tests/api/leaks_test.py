@@ -177,7 +177,7 @@ class Leaks(unittest.TestCase):
     def test_the_exception_of_a_health_check_is_only_in_the_log(self) -> None:
         self.far.call("py/sicken", {"is_sick": True})
         self.addCleanup(self.far.call, "py/sicken", {"is_sick": False})
-        until(lambda: "raised an exception" in self.far.get("/cluster/services/py", "viewer").body.decode(), "it is unhealthy", 60)
+        until(lambda: "raised an exception" in self.far.get("/cluster/services/py", "viewer").body.decode(), "unhealthy", 60)
         self.assertNotIn(SQL, self.far.get("/cluster/services/py", "viewer").body.decode())
         self.far.wait_log(f"health_check failed: ValueError: {SQL}")
 

@@ -8,12 +8,18 @@ const validation_1 = require("./validation");
 const value_rules_1 = require("./value_rules");
 const values_1 = require("./values");
 const MOST_LEVELS = 64; // beyond what can be sent
-/** Undefined for a schema that restricts no object's members. */
-function trimmer(schema) {
+/** Undefined for a schema that restricts no object's members. The member that `failed_if` names is always kept. */
+function trimmer(schema, failed_if) {
     if (!schema || !/"(properties|patternProperties|additionalProperties)":/.test(JSON.stringify(schema)))
         return undefined;
     const shape = new Shapes(schema).of([[schema]]);
-    return (value) => shape.trim(value, MOST_LEVELS);
+    if (typeof failed_if !== 'string')
+        return (value) => shape.trim(value, MOST_LEVELS);
+    const member = failed_if.replace(/^!/, '');
+    return (value) => {
+        const trimmed = shape.trim(value, MOST_LEVELS);
+        return (0, values_1.is_object)(value) && (0, values_1.is_object)(trimmed) && !(member in trimmed) ? { ...trimmed, [member]: value[member] } : trimmed;
+    };
 }
 class Shapes {
     root;

@@ -59,6 +59,10 @@ test('what a schema leaves open is sent whole, and what fits is not copied', () 
   assert.equal(trimmer({ items: USER })(rows), rows);
 });
 
+test('the member that failed_if names is kept', () => {
+  assert.deepEqual(trimmer(USER, '!ok')({ ...ROW, ok: false }), { ...SHOWN, ok: false });
+});
+
 test('results and items of streams are trimmed in the test kit', async () => {
   class Users extends BaseService {
     static SERVICE_NAME = 'users';

@@ -31,6 +31,19 @@ def trimmer(hint: Any) -> Optional[Trim]:
     return _Trimmers().of(hint)
 
 
+def keeping(member: str, trim: Trim) -> Trim:
+    """Also keeps this member of the result. Without the one that `failed_if` names, a failure would count as a success."""
+    def trim_others(value: Any) -> Any:
+        trimmed = trim(value)
+        if type(trimmed) is not dict or member in trimmed:
+            return trimmed
+        members = _members(value)
+        has_member = isinstance(members, collections.abc.Mapping) and member in members
+        return {**trimmed, member: members[member]} if has_member else trimmed
+
+    return trim_others
+
+
 def _unchanged(value: Any) -> Any:
     return value
 

@@ -178,6 +178,10 @@ class Run(BaseService):
     async def async_items(self) -> AsyncIterator[Row]:
         yield ROW
 
+    @service_method(failed_if="error")
+    def failing(self) -> Row:
+        return {**ROW, "error": "full"}
+
     @service_method
     def cycle(self) -> Tree:
         tree = Tree(ANN, [])
@@ -192,6 +196,7 @@ class InTheKit(unittest.TestCase):
                 self.assertEqual(users.call(method), SHOWN, method)
             for method in ("late", "items", "async_items"):
                 self.assertEqual(users.call(method), [SHOWN], method)
+            self.assertEqual(users.call("failing"), {**SHOWN, "error": "full"})
             with self.assertRaisesRegex(RpcError, "nested more than 60 levels"):
                 users.call("cycle")
 
