@@ -73,7 +73,8 @@ class Difference(NodeCase):
             ("ask", {"service": "system", "method": "ping", "target": "nobody"}),
         ):
             with self.subTest(method, params=params):
-                inner, outer = self.both(method, params, role="viewer")
+                role = "admin" if method in ("fail", "throw_odd", "not_a_number") else "viewer"  # gets an exception's text
+                inner, outer = self.both(method, params, role=role)
                 self.assertEqual(outer, inner)
 
     def test_caller_and_trace_are_passed_through_the_process(self):

@@ -454,7 +454,7 @@ class Calls(unittest.TestCase):
             with Reading(self.first, "snake/tick", {"to": 1000}, target=target.id) as reading:
                 self.assertEqual([line["item"] for line in reading.lines()[:-1]], list(range(1000)))
         self.assertEqual(self.first.call("twin/sum", {"to": 1000}), 499500)
-        with Reading(self.first, "snake/break_off") as reading:
+        with Reading(self.first, "snake/break_off", role="admin") as reading:
             item, last = reading.lines()
         self.assertEqual((item, last["error"]["message"]), ({"item": 1}, "RuntimeError: the pipe broke"))
 

@@ -232,11 +232,11 @@ class ReloadStorm(NodeCase):
                 Caller(node.port, node.token("viewer"), "friend/" + method, good)
                 for method in ("typed", "typed_slow", "typed_struct", "typed_stream", "held", "early")
             ),
-            Caller(node.port, node.token("viewer"), "friend/typed_odd", odd),
+            Caller(node.port, node.token("admin"), "friend/typed_odd", odd),
             StreamCaller(node.port, node.token("viewer"), "storm/marks", whole, {"times": 150}),
             Caller(node.port, node.token("viewer"), "storm/mark", good),
             Caller(node.port, node.token("viewer"), "storm/slow_mark", good),
-            Caller(node.port, node.token("viewer"), "storm/fail", fails),
+            Caller(node.port, node.token("admin"), "storm/fail", fails),
             Caller(node.port, node.token("viewer"), "storm/inside", good),
             Caller(node.port, node.token("viewer"), "probe/ask", good, {"service": "storm", "method": "slow_mark"}),
         ]

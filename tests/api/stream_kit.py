@@ -140,7 +140,7 @@ LINES, EVENTS = "application/x-ndjson", "text/event-stream"
 class Reading:
     """One answer, read as slowly as wanted."""
 
-    def __init__(self, node, method, params=None, accept=LINES, buffer=None, **members):
+    def __init__(self, node, method, params=None, accept=LINES, buffer=None, role="viewer", **members):
         self.connection = http.client.HTTPConnection(LOOP, node.port, timeout=30)
         if buffer is not None:  # before it connects, or the kernel has decided already
             self.connection.sock = socket.socket()
@@ -148,7 +148,7 @@ class Reading:
             self.connection.sock.settimeout(30)
             self.connection.sock.connect((LOOP, node.port))
         body = {"params": params or {}, "id": "req1", **members}
-        headers = {"Authorization": "Bearer " + node.token("viewer"), "Content-Type": "application/json", "Accept": accept}
+        headers = {"Authorization": "Bearer " + node.token(role), "Content-Type": "application/json", "Accept": accept}
         self.connection.request("POST", "/rpc/" + method, json.dumps(body), headers)
         self.response = self.connection.getresponse()
         self.status = self.response.status
@@ -245,7 +245,7 @@ class Failures(StreamCase):
                 self.assertError(answer, status, code)
 
     def test_an_error_after_an_item_is_the_last_line(self):
-        with Reading(self.node, "flow/breaks", {"after": 2}) as reading:
+        with Reading(self.node, "flow/breaks", {"after": 2}, role="admin") as reading:
             lines = reading.lines()
         self.assertEqual((reading.status, lines[:2]), (200, [{"item": 0}, {"item": 1}]))
         self.assertIsNone(lines[2]["result"])

@@ -120,6 +120,11 @@ void Problems::raise() const {
 
 namespace {
 
+/// The node keeps its text from HTTP callers without the admin role.
+Error unexpected_error(std::string text) {
+  return {Errc::method_failed, std::move(text), Value{{"unexpected", true}}};
+}
+
 /// Call in a catch block.
 Error current_error() {
   try {
@@ -132,9 +137,9 @@ Error current_error() {
   } catch (const std::exception& error) {
     const char* text = error.what();
     const bool has_no_text = text == nullptr || *text == '\0';
-    return {Errc::method_failed, has_no_text ? "the method threw " + current_type() : text};
+    return unexpected_error(has_no_text ? "the method threw " + current_type() : text);
   } catch (...) {
-    return {Errc::method_failed, "the method threw " + current_type()};
+    return unexpected_error("the method threw " + current_type());
   }
 }
 
@@ -146,7 +151,7 @@ Error bad_result() {
   const Error why = current_error();
   if (why.detail()["reason"] == Value("memory"))
     return {why.code(), "the method ran, but there is not enough memory for its result", why.detail()};
-  return {Errc::method_failed, "the result cannot be sent: " + why.message()};
+  return unexpected_error("the result cannot be sent: " + why.message());
 }
 
 Task<> no_work() { co_return; }

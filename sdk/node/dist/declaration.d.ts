@@ -1,7 +1,9 @@
+import { type Trim } from './declared_result';
 import type { MethodOptions, ServiceClass } from './types';
 export interface Method {
     options: MethodOptions;
     validate: ((args: unknown) => void) | undefined;
+    trim: Trim | undefined;
 }
 export declare class Declaration {
     #private;

@@ -4,6 +4,7 @@ exports.Declaration = void 0;
 // Reads and checks the static members of a service's class. The node checks the values of the options.
 const node_path_1 = require("node:path");
 const node_util_1 = require("node:util");
+const declared_result_1 = require("./declared_result");
 const options_1 = require("./options");
 const validation_1 = require("./validation");
 const values_1 = require("./values");
@@ -71,7 +72,7 @@ class Declaration {
         (0, options_1.check_options)(`methods.${name}`, options, OPTIONS);
         try {
             this.#check(name, options);
-            return { options, validate: options.params && (0, validation_1.validator)(options.params) };
+            return { options, validate: options.params && (0, validation_1.validator)(options.params), trim: (0, declared_result_1.trimmer)(options.result, options.failed_if) };
         }
         catch (error) {
             throw new TypeError(`methods.${name}: ${error.message}`);

@@ -1,5 +1,6 @@
 import type { CallSite } from './call_site';
 import { type Clock } from './clock';
+import type { Trim } from './declared_result';
 export declare const INITIAL_CREDIT = 64;
 export interface Transport {
     /** Without `at_once`, the message may wait for the end of the tick. */
@@ -40,6 +41,6 @@ export declare class Peer {
     /** `params` is an object or its JSON text. */
     notify(method: string, params: object | string, at_once?: boolean): void;
     /** If the result cannot be sent, responds with an error and returns false. */
-    respond(id: number, result: unknown): boolean;
+    respond(id: number, result: unknown, trim?: Trim): boolean;
     respond_error(id: number, thrown: unknown): void;
 }

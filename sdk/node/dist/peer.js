@@ -69,9 +69,9 @@ class Peer {
         this.#send(`{"jsonrpc":"2.0","method":"${method}","params":${text}}`, method === '$/item' ? 'an item' : method, at_once);
     }
     /** If the result cannot be sent, responds with an error and returns false. */
-    respond(id, result) {
+    respond(id, result, trim) {
         try {
-            this.#send(`{"jsonrpc":"2.0","id":${id},"result":${(0, values_1.encode)(result, 'result')}}`, 'the result');
+            this.#send(`{"jsonrpc":"2.0","id":${id},"result":${(0, values_1.encode)(trim ? trim(result) : result, 'result')}}`, 'the result');
             return true;
         }
         catch (error) {
@@ -87,7 +87,8 @@ class Peer {
         catch (why) {
             // All of the message or none: the node cannot mask a part of a secret.
             const message = error.message.length < frames_1.LARGEST_FRAME / 8 ? error.message : 'the method failed';
-            this.#send_error(id, { code: error.code, message: `${message} [details omitted: ${(0, failure_1.shortened)((0, failure_1.summary)(why))}]` });
+            const mark = error.data?.unexpected === true && { data: { unexpected: true } }; // or every caller would get the message
+            this.#send_error(id, { code: error.code, message: `${message} [details omitted: ${(0, failure_1.shortened)((0, failure_1.summary)(why))}]`, ...mark });
         }
     }
     #send_error(id, error) {

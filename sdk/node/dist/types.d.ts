@@ -9,7 +9,7 @@ export interface MethodOptions {
     /** The caller's minimum role; `operator` by default. */
     role?: Role;
     params?: Schema;
-    /** For a stream, this describes one item. */
+    /** Members that it does not declare are not sent. For a stream, it describes one item. */
     result?: Schema;
     /** The method is a generator. */
     stream?: boolean;

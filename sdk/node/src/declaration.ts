@@ -1,6 +1,7 @@
 // Reads and checks the static members of a service's class. The node checks the values of the options.
 import { basename } from 'node:path';
 import { types } from 'node:util';
+import { type Trim, trimmer } from './declared_result';
 import { check_options } from './options';
 import type { MethodOptions, Methods, ServiceClass } from './types';
 import { validator } from './validation';
@@ -35,6 +36,7 @@ const BUILT_IN = {
 export interface Method {
   options: MethodOptions;
   validate: ((args: unknown) => void) | undefined;
+  trim: Trim | undefined;
 }
 
 export class Declaration {
@@ -80,7 +82,7 @@ export class Declaration {
     check_options(`methods.${name}`, options, OPTIONS);
     try {
       this.#check(name, options);
-      return { options, validate: options.params && validator(options.params) };
+      return { options, validate: options.params && validator(options.params), trim: trimmer(options.result, options.failed_if) };
     } catch (error) {
       throw new TypeError(`methods.${name}: ${(error as Error).message}`);
     }

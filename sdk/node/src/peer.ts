@@ -1,6 +1,7 @@
 // Peer: JSON-RPC with the node, over any transport. `requests` and `notifications` hold the handlers of the node's messages.
 import type { CallSite } from './call_site';
 import { type Clock, Condition } from './clock';
+import type { Trim } from './declared_result';
 import { Errc, type ErrorDocument, RpcError } from './errors';
 import { error_document, shortened, summary } from './failure';
 import { LARGEST_FRAME, MOST_BYTES_PER_UNIT } from './frames';
@@ -98,9 +99,9 @@ export class Peer {
   }
 
   /** If the result cannot be sent, responds with an error and returns false. */
-  respond(id: number, result: unknown): boolean {
+  respond(id: number, result: unknown, trim?: Trim): boolean {
     try {
-      this.#send(`{"jsonrpc":"2.0","id":${id},"result":${encode(result, 'result')}}`, 'the result');
+      this.#send(`{"jsonrpc":"2.0","id":${id},"result":${encode(trim ? trim(result) : result, 'result')}}`, 'the result');
       return true;
     } catch (error) {
       this.respond_error(id, error);
@@ -115,7 +116,8 @@ export class Peer {
     } catch (why) {
       // All of the message or none: the node cannot mask a part of a secret.
       const message = error.message.length < LARGEST_FRAME / 8 ? error.message : 'the method failed';
-      this.#send_error(id, { code: error.code, message: `${message} [details omitted: ${shortened(summary(why))}]` });
+      const mark = error.data?.unexpected === true && { data: { unexpected: true } }; // or every caller would get the message
+      this.#send_error(id, { code: error.code, message: `${message} [details omitted: ${shortened(summary(why))}]`, ...mark });
     }
   }
 

@@ -59,6 +59,7 @@ export class Serving {
     const method = this.declaration.methods.get(name);
     if (!method) throw new RpcError(Errc.method_not_found, `no method ${name}`);
     method.validate?.(args);
+    call.trim = method.trim;
     const own = this.service[name]; // may be data of the same name
     const body = typeof own === 'function' ? own : this.declaration.kind.prototype[name];
     if (typeof body !== 'function') throw new TypeError(`${name} is declared in static methods, but is not a function`);
@@ -83,7 +84,7 @@ export class Serving {
   }
 
   #succeed(call: Invocation, result: unknown): void {
-    if (this.#end(call)) call.has_returned = this.peer.respond(call.id, result);
+    if (this.#end(call)) call.has_returned = this.peer.respond(call.id, result, call.trim);
   }
 
   #fail(call: Invocation, error: unknown): void {

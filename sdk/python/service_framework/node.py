@@ -87,10 +87,12 @@ class Node:
             raise RpcError(error.code, f"the result is too large: {error.message}") from None
 
     def respond_error(self, id: int, error: RpcError) -> None:
-        document = {"code": error.code, "message": error.message}
+        document: dict[str, Any] = {"code": error.code, "message": error.message}
         try:
             self._send_error(id, {**document, "data": sendable(error.data)} if error.data else document)
         except (Misfit, RpcError):  # its data cannot be sent, or all of it is too large
+            if isinstance(error.data, dict) and error.data.get("unexpected") is True:
+                document["data"] = {"unexpected": True}  # or the node would show the message to every caller
             try:
                 self._send_error(id, document)
             except (Misfit, RpcError):

@@ -21,6 +21,7 @@ constexpr json::Limits params_limits{.depth = 64, .values = 1'000'000, .string =
 
 Value error_document(const Error& error) {
   Value document{{"code", errc_name(error.code())}, {"message", error.message()}};
+  if (error.code() == Errc::method_failed) document.set("marks_exceptions", true);  // 1.5.0 does not
   if (!error.detail().is_null()) document.set("detail", error.detail());
   return document;
 }

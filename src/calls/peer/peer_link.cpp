@@ -3,6 +3,7 @@
 #include "base/json/json.hpp"
 #include "base/memory/memory_budget.hpp"
 #include "model/error_table.hpp"
+#include "model/unexpected_error.hpp"
 
 namespace p2p {
 namespace {
@@ -22,8 +23,10 @@ Error read_error(std::string_view json) {
         "the call failed on the other node, which sent an error that cannot be read; see that node's log"};
   const Value &code = (*document)["code"], &message = (*document)["message"];
   const auto known = code.is_string() ? errc_of_name(code.as_string()) : std::nullopt;
-  return {known.value_or(Errc::internal), message.is_string() ? message.as_string() : std::string(),
-          (*document)["detail"]};
+  Error error(known.value_or(Errc::internal), message.is_string() ? message.as_string() : std::string(),
+              (*document)["detail"]);
+  if ((*document)["marks_exceptions"] == Value(true)) return error;
+  return with_inferred_mark(std::move(error));
 }
 
 Result<Value> read_result(std::string_view body, std::int64_t& age_ns) {

@@ -9,6 +9,7 @@
 #include "model/check_warnings.hpp"
 #include "model/problems/problem.hpp"
 #include "model/service_health.hpp"
+#include "model/unexpected_error.hpp"
 
 namespace p2p {
 namespace {
@@ -48,6 +49,8 @@ struct HealthChecker::Copy final : CallReceiver {
     const bool is_late = has_timed_out && (!result.error().detail()["sent"].is_null() ||
                                            owner.loop_.clock().now() - started > timeout * 9 / 10);
     const SecretScope secrets(folder);
+    if (!result && is_unexpected(result.error()))
+      owner.log_.warn("Service." + service, "health_check failed: {}", result.error().message());
     owner.finish(*this, is_late ? check_timed_out(timeout) : CheckResult::of(result));
   }
   /// A check that has timed out may ignore its cancellation, or may have left a job on the thread pool.

@@ -8,6 +8,7 @@
 #include "base/text/lower_case.hpp"
 #include "base/text/utf8.hpp"
 #include "model/check_warnings.hpp"
+#include "model/unexpected_error.hpp"
 
 namespace p2p {
 namespace {
@@ -52,6 +53,9 @@ std::string_view health_name(Health health) noexcept {
 CheckResult CheckResult::of(const Result<Value>& result) {
   if (!result) {
     const Error& error = result.error();
+    // Every viewer can read the reason.
+    if (is_unexpected(error))
+      return {Health::unhealthy, "its health check raised an exception; see the service's log"};
     return {error.code() == Errc::overloaded ? Health::unchecked : Health::unhealthy,
             reason_line(error.message().empty() ? errc_name(error.code()) : error.message())};
   }

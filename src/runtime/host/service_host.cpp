@@ -24,6 +24,7 @@
 #include "host/program_order.hpp"
 #include "host/unit_cgroup.hpp"
 #include "model/may_have_run.hpp"
+#include "model/unexpected_error.hpp"
 
 namespace p2p {
 namespace {
@@ -343,7 +344,8 @@ void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
       if (id != check_id_) log_traceback(result.error().detail());  // checks would fill the log
       Value detail = result.error().detail();
       std::erase_if(detail.make_object(), [](const Member& member) { return member.first == "traceback"; });
-      result = fail(result.error().code(), result.error().message(), detail.size() > 0 ? detail : Value());
+      result = fail(as_unexpected(
+          {result.error().code(), result.error().message(), detail.size() > 0 ? detail : Value()}));
     }
   if (id == start_call_id && result) crash_.note_ready();
   if (id == start_call_id && !result) report_failed_start(result.error());

@@ -5,6 +5,7 @@
 #include "base/json/json.hpp"
 #include "base/text/lower_case.hpp"
 #include "base/time/calendar_time.hpp"
+#include "model/call.hpp"
 #include "service_layer/lists/list_query.hpp"
 #include "service_layer/lists/node_filter.hpp"
 
@@ -65,6 +66,11 @@ Result<void> read_page(const Query& query, LogQuery& log) {
   return {};
 }
 
+bool has_trace_id(const LogLine& line, std::string_view id) {
+  constexpr std::size_t digits = 32;
+  return id.size() == digits && line.trace.trace != TraceId{} && trace_text(line.trace.trace) == id;
+}
+
 bool fits_any(const std::vector<std::string>& globs, const std::string& text) {
   return std::ranges::any_of(globs, [&](const std::string& glob) { return matches_glob(glob, text); });
 }
@@ -108,7 +114,7 @@ bool LogQuery::matches(const LogLine& line) const {
   if (line.level < min_level || line.time < since) return false;
   if (!loggers.empty() && !fits_any(loggers, line.logger)) return false;
   if (!services.empty() && !matches_service(line)) return false;
-  if (!grep.empty() && line.message.find(grep) == std::string::npos) return false;
+  if (!grep.empty() && !line.message.contains(grep) && !has_trace_id(line, grep)) return false;
   if (q.empty() || contains_text(line.message, q) || contains_text(line.logger, q)) return true;
   return line.fields.is_object() && contains_text(json::dump(line.fields), q);
 }
