@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "launcher/account_files.hpp"
 #include "launcher/unit_command.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -13,7 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view line(reinterpret_cast<const char*>(data), size);
   const std::string answer = encode_answer(parse_answer(line));
   if (answer.size() > max_line_bytes || answer.find('\n') != answer.size() - 1) std::abort();
-  const Outcome<Request> request = parse_request(line);
+  const Outcome<Request> request =
+      line.starts_with(read_prefix) ? parse_read_request(line) : parse_request(line);
   if (!request) return 0;
   const Names names = names_of(*request);
   const auto parent = [](const std::filesystem::path& path) { return path.lexically_normal().parent_path(); };

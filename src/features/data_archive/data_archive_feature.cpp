@@ -6,6 +6,7 @@
 #include "channel/sockets.hpp"
 #include "data_archive/data_plan_route.hpp"
 #include "data_archive/data_transfer.hpp"
+#include "data_archive/set_aside_watch.hpp"
 #include "feature/placements.hpp"
 #include "hosting/services_folder.hpp"
 #include "model/method_path.hpp"
@@ -46,8 +47,15 @@ class DataArchiveFeature final : public Feature {
 
   [[nodiscard]] Result<void> load() { return restores_.load(); }
 
-  void tick() override { restores_.tick(); }
-  [[nodiscard]] std::vector<FeatureProblem> problems() const override { return restores_.problems(); }
+  void tick() override {
+    restores_.tick();
+    set_aside_.tick();
+  }
+  [[nodiscard]] std::vector<FeatureProblem> problems() const override {
+    std::vector<FeatureProblem> all = restores_.problems();
+    append_problems(all, set_aside_.problems());
+    return all;
+  }
   void begin_stop() override {
     while (!transfers_.empty())
       transfers_.begin()->second->abandon(Error(Errc::unavailable, "the node is stopping"));
@@ -117,6 +125,7 @@ class DataArchiveFeature final : public Feature {
   DataArchiveContext& node_;
   Loop& loop_;
   UnfinishedRestores restores_;
+  SetAsideWatch set_aside_{node_};
   std::map<std::string, std::unique_ptr<DataTransfer>> transfers_;  // by folder
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

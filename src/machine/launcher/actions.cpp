@@ -18,6 +18,7 @@
 
 #include "base/processes/spawn.hpp"
 #include "launcher/data_folder.hpp"
+#include "launcher/set_aside.hpp"
 #include "launcher/unit_command.hpp"
 #include "root_helper/connection.hpp"
 
@@ -66,7 +67,7 @@ int leading_number(std::string_view text) {
 }
 
 struct Account {
-  std::uint32_t uid = 0;
+  std::uint32_t uid = 0, gid = 0;
   std::string comment;
 };
 
@@ -80,7 +81,8 @@ std::map<std::string, Account> service_accounts() {
     std::array<std::string, 5> fields;
     for (std::string& field : fields) std::getline(text, field, ':');
     const auto& [name, password, uid, gid, comment] = fields;
-    accounts.emplace(name, Account{static_cast<std::uint32_t>(leading_number(uid)), comment});
+    accounts.emplace(name, Account{static_cast<std::uint32_t>(leading_number(uid)),
+                                   static_cast<std::uint32_t>(leading_number(gid)), comment});
   }
   return accounts;
 }
@@ -123,12 +125,9 @@ Outcome<Machine> examine_machine() {
   std::error_code error;
   std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", error);
   if (error) return std::unexpected("/proc/self/exe: " + error.message());
-  passwd user{};
-  passwd* found = nullptr;
-  std::array<char, 4096> texts{};
-  if (::getpwnam_r("p2p_admin", &user, texts.data(), texts.size(), &found) != 0 || found == nullptr)
-    return std::unexpected("the user p2p_admin does not exist; reinstall the package p2p-admin");
-  return Machine{version, program.replace_filename("p2p_runner"), user.pw_uid};
+  const Outcome<UserIds> node = find_node_user();
+  if (!node) return std::unexpected(node.error());
+  return Machine{version, program.replace_filename("p2p_runner"), node->uid};
 }
 
 Outcome<Answer> show_unit(const Request& request) {
@@ -190,6 +189,53 @@ std::string why_in_use(const Request& request, const std::string& units) {
          "systemctl stop '" + tasks + "*'";
 }
 
+std::filesystem::path set_aside_place(const Request& request) {
+  return set_aside_root / std::filesystem::path(names_of(request).state_folder).filename();
+}
+
+/// The node's group can read the reports in it, because all that is created below inherits that group.
+Outcome<void> create_set_aside_root() {
+  constexpr mode_t mode = S_ISGID | 0751;
+  if (struct stat facts{}; ::stat(set_aside_root, &facts) == 0 && (facts.st_mode & ALLPERMS) == mode)
+    return {};
+  const Outcome<UserIds> node = find_node_user();
+  if (!node) return std::unexpected(node.error());
+  if ((::mkdir(set_aside_root, S_IRWXU) != 0 && errno != EEXIST) ||
+      ::chown(set_aside_root, 0, node->gid) != 0 || ::chmod(set_aside_root, mode) != 0)
+    return errno_failure(set_aside_root);
+  return {};
+}
+
+/// `folder`: the unit's private one. The account reaches it only through that descriptor.
+Outcome<void> set_aside_files_of(const std::string& unit, int folder) {
+  const Outcome<Request> service = parse_unit_name(unit);
+  const std::optional<UserIds> account = service ? find_account(*service) : std::nullopt;
+  if (!account) return {};  // a task tells its user what it has left
+  (void)::fchmod(folder, S_IRWXU);
+  return set_aside("/proc/self/fd/" + std::to_string(folder) + '/' + service->service,
+                   set_aside_place(*service), {.owner = account, .create_parent = &create_set_aside_root});
+}
+
+Outcome<void> remove_private_folder(const std::filesystem::path& path) {
+  const UniqueFd folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  if (!folder || ::flock(folder.get(), LOCK_EX | LOCK_NB) != 0) return {};  // another launcher has it
+  if (auto done = set_aside_files_of(path.filename(), folder.get()); !done)
+    return std::unexpected(path.native() +
+                           " is kept, because its files cannot be set aside: " + done.error());
+  if (auto removed = run_tool({"rm", "-rf", "--one-file-system", path}); !removed)
+    return std::unexpected(removed.error());
+  return {};
+}
+
+/// Keeps the number of accounts exact, and a service from starting while it is purged.
+Outcome<UniqueFd> lock_accounts() {
+  for (const char* root : {state_root, cache_root})
+    if (::mkdir(root, 0700) != 0 && errno != EEXIST) return errno_failure(root);
+  UniqueFd lock(::open(state_root, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!lock || ::flock(lock.get(), LOCK_EX) != 0) return errno_failure(state_root);
+  return lock;
+}
+
 /// The account is deleted last, so that no file keeps a uid that someone else may get.
 Outcome<Answer> purge_service(const Request& request) {
   const Names names = names_of(request);
@@ -202,8 +248,8 @@ Outcome<Answer> purge_service(const Request& request) {
   if (!units) return std::unexpected(units.error());
   if (!units->empty()) return std::unexpected(why_in_use(request, *units));
   remove_unused_folders();
-  Outcome<std::string> done =
-      run_tool({"rm", "-rf", "--one-file-system", names.state_folder, names.cache_folder});
+  Outcome<std::string> done = run_tool(
+      {"rm", "-rf", "--one-file-system", names.state_folder, names.cache_folder, set_aside_place(request)});
   if (!done) return std::unexpected(done.error());
   if (*uid != 0) done = run_tool({"userdel", names.account});
   if (!done) return std::unexpected("the data is deleted, but the account remains: " + done.error());
@@ -223,11 +269,8 @@ Outcome<Answer> perform(const Request& request) {
   if (request.verb == Verb::stop) return stop_unit(request);
   if (request.verb == Verb::end) return end_unit(request);
   if (request.verb == Verb::data) return look_for_data(request);
-  for (const char* root : {state_root, cache_root})
-    if (::mkdir(root, 0700) != 0 && errno != EEXIST) return errno_failure(root);
-  // Keeps the number of accounts exact, and a service from starting while it is purged.
-  const UniqueFd lock(::open(state_root, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!lock || ::flock(lock.get(), LOCK_EX) != 0) return errno_failure(state_root);
+  const Outcome<UniqueFd> lock = lock_accounts();
+  if (!lock) return std::unexpected(lock.error());
   return request.verb == Verb::purge ? purge_service(request) : start_unit(request);
 }
 
@@ -237,9 +280,70 @@ void remove_unused_folders() {
        entry.increment(error)) {
     const std::filesystem::path unit = entry->path().filename();
     if (unit.extension() != ".service" || !is_forgotten(unit)) continue;
-    if (auto removed = run_tool({"rm", "-rf", "--one-file-system", entry->path()}); !removed)
+    if (auto removed = remove_private_folder(entry->path()); !removed)
       (void)std::fputs(encode_answer(std::unexpected(removed.error())).c_str(), stderr);
   }
+}
+
+std::vector<Request> services_with_accounts() {
+  std::vector<Request> services;
+  for (const auto& [name, account] : service_accounts()) {
+    Request service{.verb = Verb::data};
+    std::string word;
+    std::istringstream(account.comment) >> word >> word >> service.service >> word >> word >> service.port;
+    if (parse_request(encode_request(service)) && names_of(service).account == name)
+      services.push_back(service);
+  }
+  return services;
+}
+
+std::optional<UserIds> find_account(const Request& service) {
+  const auto accounts = service_accounts();
+  const auto found = accounts.find(names_of(service).account);
+  if (found == accounts.end() || found->second.uid == 0 || found->second.comment != account_comment(service))
+    return std::nullopt;
+  return UserIds{found->second.uid, found->second.gid};
+}
+
+Outcome<UserIds> find_node_user() {
+  passwd user{};
+  passwd* found = nullptr;
+  std::array<char, 4096> texts{};
+  if (::getpwnam_r("p2p_admin", &user, texts.data(), texts.size(), &found) != 0 || found == nullptr)
+    return std::unexpected("the user p2p_admin does not exist; reinstall the package p2p-admin");
+  return UserIds{user.pw_uid, user.pw_gid};
+}
+
+Outcome<bool> stop_units_of(const Request& service) {
+  if (::access(units_folder, F_OK) != 0)
+    return false;  // systemd does not run, as in an image that is being built
+  const std::string all = names_of(service).all_units;
+  const Outcome<std::string> units = run_tool({"systemctl", "list-units", "--no-legend", all});
+  if (!units) return std::unexpected(units.error());
+  if (units->empty()) return false;
+  if (auto stopped = run_tool({"systemctl", "stop", all}); !stopped) return std::unexpected(stopped.error());
+  return true;
+}
+
+Outcome<UserIds> provide_data_folder(const Request& service) {
+  const Outcome<UniqueFd> lock = lock_accounts();
+  if (!lock) return std::unexpected(lock.error());
+  if (auto ensured = ensure_account(service); !ensured) return std::unexpected(ensured.error());
+  const Names names = names_of(service);
+  const std::optional<UserIds> account = find_account(service);
+  if (!account) return std::unexpected("account " + names.account + ": it has just been deleted");
+  const std::string folder = names.state_folder + "/.";
+  struct stat facts{};
+  if ((::mkdir(names.state_folder.c_str(), S_IRWXU) != 0 && errno != EEXIST) ||
+      ::stat(folder.c_str(), &facts) != 0)
+    return errno_failure(names.state_folder);
+  // As systemd would at the next start. A disk from another machine has other uids.
+  if (facts.st_uid != account->uid)
+    if (auto given = run_tool(
+            {"chown", "-hRP", std::to_string(account->uid) + ':' + std::to_string(account->gid), folder});
+        !given)
+      return std::unexpected(given.error());
+  return *account;
 }
 
 }  // namespace p2p::launcher

@@ -4,15 +4,18 @@
 #include <cstdio>
 #include <vector>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "launcher/account_files.hpp"
 #include "launcher/actions.hpp"
 #include "root_helper/connection.hpp"
+#include "root_helper/passed_file.hpp"
 
 namespace p2p::launcher {
 namespace {
 
-constexpr unsigned request_seconds = 10;
+constexpr unsigned request_seconds = 10, work_seconds = 600;
 
 constexpr const char* usage = R"(usage: p2p_launch purge PORT SERVICE
 
@@ -37,21 +40,36 @@ std::string receive_line(int connection) {
   return line;
 }
 
+/// It takes as long as the caller needs to write its backup. The group of the socket is not enough, because only the node's user
+/// can run code under the account.
+Outcome<Answer> send_data(int connection, const Request& service) {
+  const Outcome<UserIds> node = find_node_user();
+  if (!node) return std::unexpected(node.error());
+  if (root_helper::uid_of_peer(connection) != node->uid)
+    return std::unexpected("read: permission denied; only the user p2p_admin may read the data of services");
+  ::alarm(0);
+  send_account_files(connection, service, find_account(service));
+  return Answer{};
+}
+
 Outcome<Answer> answer_caller(int connection) {
   const Outcome<std::string> caller = root_helper::check_caller(connection);
   if (!caller) return std::unexpected(caller.error());
   ::alarm(request_seconds);
-  const Outcome<Request> request = parse_request(receive_line(connection));
-  ::alarm(0);
+  const std::string line = receive_line(connection);
+  ::alarm(work_seconds);
+  const bool is_read = line.starts_with(read_prefix);
+  const Outcome<Request> request = is_read ? parse_read_request(line) : parse_request(line);
   if (!request) return std::unexpected(request.error());
-  report(*caller + ": " + encode_request(*request));
-  return perform(*request);
+  report(*caller + ": " + line);
+  return is_read ? send_data(connection, *request) : perform(*request);
 }
 
 int serve(int connection) {
   const Outcome<Answer> answer = answer_caller(connection);
   if (!answer) report(encode_answer(answer));
   send_line(connection, encode_answer(answer));  // a caller that has left no longer needs it
+  ::alarm(0);                                    // setting files aside may mean copying them to another disk
   if (answer) remove_unused_folders();
   return answer ? 0 : 1;
 }
@@ -85,5 +103,6 @@ int run(const std::vector<std::string>& words) {
 
 int main(int argc, char** argv) {
   (void)std::signal(SIGPIPE, SIG_IGN);
+  ::umask(022);
   return p2p::launcher::run({argv + 1, argv + argc});
 }

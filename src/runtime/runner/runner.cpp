@@ -15,6 +15,7 @@
 #include "base/processes/signal_text.hpp"
 #include "base/processes/spawn.hpp"
 #include "host/group_usage.hpp"
+#include "launcher/written_files.hpp"
 #include "net/sockets/unix_socket.hpp"
 
 namespace p2p {
@@ -116,7 +117,12 @@ Result<void> Runner::run(RunnerMessage& order) {
   if (is_program) reconnect_ = order.text("reconnect");
   if (reconnect_.empty())
     if (auto armed = arm_lifeline(lifeline_.get()); !armed) return armed;
+  // The first archive is the service's folder. What pip or a compiler writes there is not worth setting aside.
+  const std::vector<std::string> archives = order.all("archive");
+  const std::string working = archives.empty() ? "" : folder_ + '/' + archives.front();
+  const std::int64_t began = working.empty() ? 0 : launcher::begin_unpacking(working);
   if (auto unpacked = unpack(order); !unpacked) return unpacked;
+  if (!working.empty() && order.number("host") > 0) launcher::end_unpacking(working, began);
   send({"unpacked"});
   polled_memory_ = order.number("polled_memory_mib") * 1024 * 1024;
   return is_program ? host_program(order) : start_command(order);

@@ -17,13 +17,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-bool is_code_or_settings(const fs::path& file) {
-  constexpr std::array<std::string_view, 13> extensions{".py", ".js",  ".mjs", ".cjs", ".ts", ".sh",  ".c",
-                                                        ".cc", ".cpp", ".h",   ".hpp", ".so", ".toml"};
-  return std::ranges::count(extensions, file.extension().native()) > 0 ||
-         file.filename() == "requirements.txt" || file.filename() == "package.json";
-}
-
 /// Whether a package would contain it, unless the ignore rules name it.
 bool is_packable(const fs::directory_entry& file) {
   std::error_code error;
@@ -49,6 +42,13 @@ bool has_content(const fs::path& path, const struct stat& facts, const PackageEn
 }
 
 }  // namespace
+
+bool is_code_or_settings(const fs::path& file) {
+  constexpr std::array<std::string_view, 13> extensions{".py", ".js",  ".mjs", ".cjs", ".ts", ".sh",  ".c",
+                                                        ".cc", ".cpp", ".h",   ".hpp", ".so", ".toml"};
+  return std::ranges::count(extensions, file.extension().native()) > 0 ||
+         file.filename() == "requirements.txt" || file.filename() == "package.json";
+}
 
 std::vector<FolderEdit> FolderEdits::find(const fs::path& folder) {
   std::vector<FolderEdit> all;

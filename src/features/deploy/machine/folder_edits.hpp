@@ -53,6 +53,8 @@ class FolderEdits {
   std::size_t changed_bytes_ = 0;
 };
 
+[[nodiscard]] bool is_code_or_settings(const std::filesystem::path& file);
+
 /// "main.py, util.py (deleted) and 3 more"; empty when there are none.
 [[nodiscard]] std::string summarise_edits(const std::vector<FolderEdit>& edits);
 

@@ -4,6 +4,7 @@
 #include "deploy/machine/service_folders.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -19,8 +20,10 @@
 #include "base/files/file_io.hpp"
 #include "base/json/json.hpp"
 #include "base/processes/user_name.hpp"
+#include "deploy/machine/written_data.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "hosting/folder/remove_tree.hpp"
+#include "launcher/set_aside.hpp"
 #include "model/method_path.hpp"
 
 namespace p2p {
@@ -157,7 +160,8 @@ std::optional<ServiceFolders::Mark> ServiceFolders::read_mark(const fs::path& fo
   struct stat facts{};
   if (::lstat(folder.c_str(), &facts) != 0) return std::nullopt;
   Value read = S_ISDIR(facts.st_mode) ? read_object(folder / deployed_mark) : Value();
-  if (read.is_null()) read = read_object(place("adopted") / service);
+  const fs::path file = read.is_null() ? place("adopted") / service : folder / deployed_mark;
+  if (read.is_null()) read = read_object(file);
   if (const Value* inode = read.find("inode");
       inode != nullptr && *inode != Value(std::to_string(facts.st_ino)))
     return std::nullopt;
@@ -174,6 +178,7 @@ std::optional<ServiceFolders::Mark> ServiceFolders::read_mark(const fs::path& fo
             std::string(files.is_string() ? files.as_string() : ""),
             read["by_hand"] == Value(true),
             std::string(digest.is_string() ? digest.as_string() : "")};
+  if (::lstat(file.c_str(), &facts) == 0) mark.time = launcher::nanoseconds_of(facts.st_mtim);
   if (previous.is_array())
     for (const Value& hash : previous.as_array())
       if (hash.is_string() && is_package_hash(hash.as_string())) mark.previous.emplace_back(hash.as_string());
@@ -202,6 +207,10 @@ Result<void> ServiceFolders::write_mark(const fs::path& folder, const Mark& mark
   const UniqueFd open(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644));
   if (!open) return system_failure(file.native(), "open");
   Result<void> done = write_all(open.get(), json::dump(text) + '\n', file.native());
+  if (done && ::lstat((folder / deployed_mark).c_str(), &facts) == 0) {  // see Mark::time
+    const std::array<timespec, 2> times{facts.st_atim, facts.st_mtim};
+    if (::futimens(open.get(), times.data()) != 0) done = system_failure(file.native(), "write");
+  }
   if (done) done = sync_file(open.get(), file.native());
   if (done) done = move(file, place_of_mark);
   if (!done) ::unlink(file.c_str());
@@ -513,7 +522,9 @@ Result<fs::path> ServiceFolders::put_away(const std::string& service, const std:
   if (!is_there(old)) return fs::path();
   const FolderContent content = pack_content(old);
   const std::optional<Mark> mark = read_mark(old, service);
-  if (mark && !mark->by_hand && mark->matches(content)) {
+  launcher::WrittenFiles written;
+  if (mark) written = written_data(old, content, mark->time, mark->matches(content));
+  if (mark && !mark->by_hand && mark->matches(content) && written.files.empty()) {
     discard(old);
     return fs::path();
   }
@@ -525,12 +536,20 @@ Result<fs::path> ServiceFolders::put_away(const std::string& service, const std:
   if (older != kept)
     if (auto moved = move(kept, older); !moved) return fail(moved.error());
   if (auto moved = move(old, kept); !moved) return fail(moved.error());
-  discard_changed(service);
+  std::error_code ignored;
+  launcher::FileSet set{.files = fs::absolute(kept, ignored).lexically_normal(),
+                        .dropped = discard_changed(service)};
+  for (const launcher::WrittenFile& file : written.files) set.bytes += file.size;
+  set.names = launcher::names_of_files(std::move(written));
+  // Without the report, the node still logs where the folder is.
+  if (!set.names.empty() || !set.dropped.empty())
+    (void)launcher::link_set(services_ / launcher::set_aside_in_services / service, set);
   return kept;
 }
 
 /// Deployed versions may have been changed afterwards, if only by their own service. Only the latest of those are kept.
-void ServiceFolders::discard_changed(const std::string& service) const {
+/// Returns what the service had written into the others, as FileSet::dropped.
+std::string ServiceFolders::discard_changed(const std::string& service) const {
   std::vector<std::pair<std::int64_t, fs::path>> changed;
   std::error_code error;
   for (fs::directory_iterator entry(place("kept") / service, error), end; !error && entry != end;
@@ -538,10 +557,21 @@ void ServiceFolders::discard_changed(const std::string& service) const {
     const std::optional<Mark> mark = read_mark(entry->path(), service);
     struct stat facts{};
     if (mark && !mark->by_hand && ::lstat(entry->path().c_str(), &facts) == 0)
-      changed.emplace_back(facts.st_ctim.tv_sec, entry->path());
+      changed.emplace_back(launcher::nanoseconds_of(facts.st_ctim), entry->path());
   }
   std::ranges::sort(changed, std::greater());
-  for (std::size_t i = max_previous; i < changed.size(); ++i) discard(changed[i].second);
+  std::string dropped;
+  for (std::size_t i = max_previous; i < changed.size(); ++i) {
+    const fs::path& folder = changed[i].second;
+    const FolderContent content = pack_content(folder);
+    const Mark mark = read_mark(folder, service).value_or(Mark());
+    if (const std::string names =
+            launcher::names_of_files(written_data(folder, content, mark.time, mark.matches(content)));
+        !names.empty())
+      dropped += (dropped.empty() ? "" : ", and ") + ("an earlier folder (" + names + ')');
+    discard(folder);
+  }
+  return dropped;
 }
 
 Result<void> ServiceFolders::unpack_for_release(const std::string& service,

@@ -6,6 +6,7 @@
 //   services/.deploy/swap/NAME     the new version before the exchange, and the old one after it
 //   services/.deploy/kept/NAME/ID  folders that people put there or changed, and that a deployment replaced
 //   services/.deploy/kept/NAME/edited-*  single files that a restore replaced; never deleted
+//   services/.deploy/set-aside/NAME  reports of the kept folders into which their service had written
 //   services/.deploy/adopted/NAME  stands for `.deployed` of a folder that people put there and deployed, which may not
 //                                  be writable; valid for that folder alone, by its inode
 //   services/.deploy/release/NAME  a version whose release command is running
@@ -83,6 +84,7 @@ class ServiceFolders {
     std::string files{};           ///< as in FolderContent, when it was unpacked; empty in marks of 1.4.0
     bool by_hand = false;          ///< people made or changed the folder: it is kept when it is replaced
     std::string program_digest{};  ///< as in ServiceVersions::Installed
+    std::int64_t time = 0;  ///< of the folder's first mark, in nanoseconds: later files are not the package's
 
     [[nodiscard]] bool matches(const FolderContent& found) const {
       return found.hash == content || (!files.empty() && found.files == files);
@@ -104,7 +106,7 @@ class ServiceFolders {
   [[nodiscard]] Result<void> exchange(const std::string& service) const;
   [[nodiscard]] Result<std::filesystem::path> put_away(const std::string& service,
                                                        const std::string& name = {}) const;
-  void discard_changed(const std::string& service) const;
+  [[nodiscard]] std::string discard_changed(const std::string& service) const;
   void discard(const std::filesystem::path& folder) const;
 
   [[nodiscard]] std::filesystem::path place(const char* kind) const { return services_ / ".deploy" / kind; }

@@ -9,6 +9,7 @@
 
 #include "base/secrets/digest.hpp"
 #include "deploy/deploy_kit_test.hpp"
+#include "launcher/set_aside.hpp"
 
 namespace p2p {
 namespace {
@@ -217,6 +218,32 @@ TEST(ServiceFolders, what_was_changed_in_a_deployed_folder_is_kept_but_not_for_e
   for ([[maybe_unused]] const auto& entry : fs::directory_iterator(at.temp / "services/.deploy/kept/web"))
     ++kept;
   EXPECT_EQ(kept, ServiceFolders::max_previous);
+}
+
+TEST(ServiceFolders, data_that_packages_ignore_is_kept_through_a_rollback_and_its_loss_is_reported) {
+  const Services at;
+  put(at.temp / "source/.deployignore", "*.sqlite3");
+  const auto sets = [&] { return launcher::list_sets(at.temp / "services/.deploy/set-aside/web"); };
+  const auto write = [&](const std::string& name) {
+    const fs::path file = at.temp / "services/web" / name;
+    do put(file, "rows");  // the file system's clock is coarse
+    while (fs::last_write_time(file) <= fs::last_write_time(at.temp / "services/web/.deployed"));
+  };
+  const std::string first = at.package("1"), second = at.package("2");
+  ASSERT_EQ(at.install(first), "");
+  write("first.sqlite3");
+  ASSERT_EQ(at.install(second), "");
+  ASSERT_EQ(at.install(first), "");
+  EXPECT_TRUE(sets().empty()) << "the data is back in place";
+  for (const char* text : {"3", "4", "5"}) {
+    ASSERT_EQ(at.install(at.package(text)), "");
+    EXPECT_EQ(sets().at(0).names, "first.sqlite3");
+    EXPECT_EQ(sets().back().files, at.kept);
+    write("later.sqlite3");
+  }
+  ASSERT_TRUE(at.folders.remove("web"));
+  EXPECT_THAT(sets().back().dropped, testing::MatchesRegex("an earlier folder .*sqlite3.*"));
+  EXPECT_EQ(sets().size(), ServiceFolders::max_previous);
 }
 
 TEST(ServiceFolders, a_package_that_another_program_has_packed_is_not_taken_for_a_changed_folder) {

@@ -2,7 +2,7 @@
 // The old version thus keeps its files during an update, and what a program writes there is not a new version.
 //
 // Threads:  any; creating and destroying it block.
-// Lifetime: destroying it deletes the files.
+// Lifetime: destroying it sets aside the files that the program has written, and deletes the others.
 #pragma once
 
 #include <string>
