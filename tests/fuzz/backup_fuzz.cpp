@@ -26,6 +26,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (slash != name.npos && contents->entries.at(name.substr(0, slash)).type != Entry::Type::folder)
       std::abort();
   }
-  if (contents->bytes > max_unpacked_bytes) std::abort();
+  for (const auto& [account, tree] : contents->accounts)
+    for (const auto& [name, entry] : tree.entries) {
+      if (('/' + account + '/' + name + '/').contains("/../")) std::abort();
+      if (entry.type == Entry::Type::symbolic_link && !is_link_within_data(name, entry.target)) std::abort();
+      if (entry.type == Entry::Type::hard_link && tree.entries.at(entry.target).type != Entry::Type::file)
+        std::abort();
+    }
+  if (contents->all_bytes() > max_unpacked_bytes) std::abort();
   return 0;
 }

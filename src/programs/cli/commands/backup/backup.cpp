@@ -1,7 +1,6 @@
-// backup and restore: the state directory of this machine, to and from an archive.
+// backup and restore: the state directory of this machine and the data of its services, to and from an archive.
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -27,6 +26,8 @@
 #include "cli/settings/config_sources.hpp"
 #include "config/written_path.hpp"
 #include "hosting/accounts/account_data.hpp"
+#include "launcher/account_files.hpp"
+#include "launcher/actions.hpp"
 #include "state/network_files.hpp"
 #include "state/ownership.hpp"
 
@@ -36,6 +37,7 @@ namespace {
 struct LocalState {
   std::filesystem::path folder;
   std::string audit_file;  ///< empty: in the folder
+  bool is_of_package = false;
 };
 
 Result<LocalState> find_local_state(const Invocation& args, const CliContext& cli) {
@@ -45,9 +47,10 @@ Result<LocalState> find_local_state(const Invocation& args, const CliContext& cl
   if (named.empty())
     return fail(Errc::invalid_params, "--state-dir: the path is empty; specify the state directory");
   const bool is_default = !args.has("state-dir") && !config->origins.contains("node.state_dir");
-  return LocalState{
-      backup::find_state_dir(written_path(named, cli.environment.home).value_or(named), is_default),
-      config ? config->audit_file : ""};
+  const std::filesystem::path folder =
+      backup::find_state_dir(written_path(named, cli.environment.home).value_or(named), is_default);
+  return LocalState{folder, config ? config->audit_file : "",
+                    backup::is_state_of_package(folder, args.has("state-dir"))};
 }
 
 /// Warns of each name, and returns them for the JSON output.
@@ -61,6 +64,12 @@ Value warn_of_each(CliContext& cli, const Names& names, std::string_view what) {
   return list;
 }
 
+Value list_of_names(const std::ranges::input_range auto& names) {
+  Value list = Value::array();
+  for (const std::string& name : names) list.push_back(name);
+  return list;
+}
+
 constexpr std::string_view skipped_file_text =
     "left out: backup and restore skip special files, and links that may point outside a service's data "
     "folder; copy it yourself if you need it";
@@ -68,31 +77,46 @@ constexpr std::string_view skipped_file_text =
 struct BackupResult {
   backup::Written written;
   std::vector<std::string> skipped_files;
-  std::set<std::string> account_data;
   bool is_of_coordinator = false;
   std::optional<bool> are_stores_current{};
   std::vector<std::string> lost_versions{};
 
-  [[nodiscard]] bool is_complete() const { return lost_versions.empty() && written.damaged_stores.empty(); }
+  [[nodiscard]] bool is_complete() const {
+    return lost_versions.empty() && written.damaged_stores.empty() && written.lost_accounts.empty();
+  }
 };
 
-/// The data folders of services that have, or had, their own account. `names` are paths in the state directory.
-std::set<std::string> data_of_accounts(std::ranges::input_range auto names) {
+/// The folders NAME@PORT of services that have, or had, their own account. `names` are paths in the state directory.
+std::set<std::string> recorded_accounts(std::ranges::input_range auto names) {
   std::set<std::string> folders;
   for (const std::string& name : names) {
     const std::filesystem::path path = name, node = path.parent_path().parent_path();
     if (node.parent_path() != "nodes" || path.parent_path().filename() != AccountRecord::folder_name)
       continue;
-    AccountPolicy policy;
-    const std::string port = node.filename();
-    std::from_chars(port.data(), port.data() + port.size(), policy.port);
-    folders.insert(AccountRecord(policy, path.stem()).own_data());
+    std::string folder = path.stem().native() + '@' + node.filename().native();
+    if (launcher::parse_folder_name(folder)) folders.insert(std::move(folder));
   }
   return folders;
 }
 
-Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int file, const std::string& path,
+/// An account can have data without a record, for example from a release command, or after its node has changed its port.
+std::set<std::string> accounts_of_machine() {
+  std::set<std::string> folders;
+  for (const launcher::Request& service : launcher::services_with_accounts())
+    folders.insert(std::filesystem::path(launcher::names_of(service).state_folder).filename());
+  std::error_code error;  // only root can list them
+  for (std::filesystem::directory_iterator at(launcher::state_root, error), end; !error && at != end;
+       at.increment(error))
+    if (launcher::parse_folder_name(at->path().filename().native())) folders.insert(at->path().filename());
+  return folders;
+}
+
+std::string data_folder_of(const std::string& account) { return launcher::state_root + ('/' + account); }
+
+Result<BackupResult> write_as_owner(const LocalState& state, int file, const std::string& path,
                                     const Clock& clock) {
+  const std::filesystem::path& folder = state.folder;
+  std::set<std::string> accounts = state.is_of_package ? accounts_of_machine() : std::set<std::string>();
   const backup::ActingAsOwner owner(folder);
   if (!owner.status()) return fail(owner.status().error());
   const std::optional<bool> are_stores_current = backup::wait_for_stores(folder, clock);
@@ -100,18 +124,18 @@ Result<BackupResult> write_as_owner(const std::filesystem::path& folder, int fil
   if (!snapshot) return fail(std::move(snapshot.error()));
   Result<std::vector<std::string>> lost = backup::lost_versions(*snapshot);
   if (!lost) return fail(std::move(lost.error()));
-  Result<backup::Written> written = backup::write_backup(*snapshot, *lost, file, path);
-  if (!written) return fail(std::move(written.error()));
   const auto name_of = [](const backup::SnapshotFile& saved) { return saved.entry.name; };
+  accounts.merge(recorded_accounts(std::views::transform(snapshot->files, name_of)));
+  Result<backup::Written> written = backup::write_backup(*snapshot, *lost, accounts, file, path);
+  if (!written) return fail(std::move(written.error()));
+  snapshot->skipped_files.insert(snapshot->skipped_files.end(), written->skipped_files.begin(),
+                                 written->skipped_files.end());
   // A new coordinator may not know yet that there are stores.
   const auto shows_coordinator = [](const std::string& name) {
     return name == ca_key_file || name.starts_with("stores/");
   };
-  return BackupResult{*std::move(written),
-                      std::move(snapshot->skipped_files),
-                      data_of_accounts(std::views::transform(snapshot->files, name_of)),
-                      std::ranges::any_of(snapshot->files, shows_coordinator, name_of),
-                      are_stores_current,
+  return BackupResult{*std::move(written), std::move(snapshot->skipped_files),
+                      std::ranges::any_of(snapshot->files, shows_coordinator, name_of), are_stores_current,
                       *std::move(lost)};
 }
 
@@ -127,6 +151,8 @@ Result<void> check_backup_path(const std::string& path, const std::filesystem::p
       std::filesystem::weakly_canonical(std::filesystem::absolute(path, ignored), ignored);
   if (whole.starts_with(std::filesystem::weakly_canonical(folder, ignored).native() + '/'))
     return fail(Errc::invalid_params, path + ": is inside the state directory; choose another location");
+  if (whole.starts_with(data_folder_of("")))
+    return fail(Errc::invalid_params, path + ": is inside the data of services; choose another location");
   struct stat facts{};
   if (::lstat(path.c_str(), &facts) != 0) return {};
   if (!S_ISREG(facts.st_mode))
@@ -136,12 +162,13 @@ Result<void> check_backup_path(const std::string& path, const std::filesystem::p
 }
 
 /// The file gets its name only after it was verified.
-Result<BackupResult> write_backup_file(const std::filesystem::path& folder, const std::string& path,
-                                       bool may_overwrite, const Clock& clock) {
-  if (auto fits = check_backup_path(path, folder, may_overwrite); !fits) return fail(std::move(fits.error()));
+Result<BackupResult> write_backup_file(const LocalState& state, const std::string& path, bool may_overwrite,
+                                       const Clock& clock) {
+  if (auto fits = check_backup_path(path, state.folder, may_overwrite); !fits)
+    return fail(std::move(fits.error()));
   Result<StagedFile> file = StagedFile::create(path, {.may_replace = may_overwrite});
   if (!file) return fail(Errc::invalid_params, file.error().message());
-  Result<BackupResult> result = write_as_owner(folder, file->descriptor(), path, clock);
+  Result<BackupResult> result = write_as_owner(state, file->descriptor(), path, clock);
   if (!result) return result;
   Result<void> done = backup::verify_backup(result->written, file->descriptor(), path);
   if (done) done = file->publish();
@@ -159,13 +186,34 @@ Result<UniqueFd> open_archive(const std::string& path, const CliContext& cli) {
   return file;
 }
 
-Value report_contents(CliContext& cli, const backup::Contents& contents) {
-  return {{"files", contents.files},
-          {"bytes", contents.bytes},
+/// The data folders that the archive's state refers to, or that it has files for, and that do not get restored.
+Value warn_of_unrestored_accounts(CliContext& cli, const backup::Contents& contents, bool with_accounts) {
+  std::vector<std::string> absent, unused;
+  for (const std::string& name : recorded_accounts(std::views::keys(contents.entries)))
+    if (!contents.accounts.contains(name)) absent.push_back(data_folder_of(name));
+  for (const auto& [name, tree] : contents.accounts)
+    if (!with_accounts && !tree.entries.empty()) unused.push_back(data_folder_of(name));
+  (void)warn_of_each(cli, absent,
+                     "not restored: this archive lacks all or some data of that account; if the service "
+                     "needs it, restore it "
+                     "separately before you start the node");
+  (void)warn_of_each(
+      cli, unused,
+      "not restored: the data of accounts is restored only with the package's state directory; to look "
+      "at it, extract it from the archive with tar");
+  absent.insert(absent.end(), unused.begin(), unused.end());
+  return list_of_names(absent);
+}
+
+Value report_contents(CliContext& cli, const backup::Contents& contents, bool with_accounts) {
+  Value accounts = Value::array();
+  for (const auto& [name, tree] : contents.accounts)
+    if (with_accounts) accounts.push_back(data_folder_of(name));
+  return {{"files", with_accounts ? contents.all_files() : contents.files},
+          {"bytes", with_accounts ? contents.all_bytes() : contents.bytes},
           {"skipped", warn_of_each(cli, contents.skipped_files, skipped_file_text)},
-          {"account_data", warn_of_each(cli, data_of_accounts(std::views::keys(contents.entries)),
-                                        "not restored: this data belongs to the account of a service; if the "
-                                        "service needs it, restore it separately before you start the node")},
+          {"accounts", std::move(accounts)},
+          {"account_data", warn_of_unrestored_accounts(cli, contents, with_accounts)},
           {"lost",
            warn_of_each(cli, contents.lost,
                         "was damaged or missing when this backup was made; an earlier backup may have it")},
@@ -203,15 +251,23 @@ std::string steps_after_restore(const backup::Restored& restored, const std::fil
 Result<int> check_archive_only(int archive, const std::string& path, CliContext& cli) {
   const Result<backup::Contents> contents = backup::read_contents(archive);
   if (!contents) return fail(contents.error());
-  Value document = report_contents(cli, *contents);
+  Value document = report_contents(cli, *contents, /*with_accounts=*/true);
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, document.set("dry_run", true));
   else
     cli.terminal.note(fmt::format("{}: {}, with {} ({}); nothing was restored\n", path,
                                   contents->lost.empty() ? "complete" : "incomplete",
-                                  quantity(contents->files, "file"),
-                                  text_of_bytes(static_cast<double>(contents->bytes))));
+                                  quantity(contents->all_files(), "file"),
+                                  text_of_bytes(static_cast<double>(contents->all_bytes()))));
   return contents->lost.empty() ? 0 : exit_partial;
+}
+
+Value warn_of_lost_accounts(CliContext& cli, const backup::Written& written) {
+  for (const auto& [folder, why] : written.lost_accounts)
+    cli.terminal.err(fmt::format(
+        "warning: {}: not saved completely: {}; keep your earlier backups, and {}\n", folder, why,
+        ::getuid() == 0 ? "save this data with 'p2p_admin service backup'" : "back up again as root"));
+  return list_of_names(std::views::keys(written.lost_accounts));
 }
 
 std::string_view verdict_of(const BackupResult& result, bool is_piped) {
@@ -231,13 +287,10 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
     return fail(Errc::invalid_params,
                 "cannot write the archive: standard output is a terminal; specify a file, or use a pipe");
   const Result<BackupResult> result =
-      is_piped ? write_as_owner(state->folder, STDOUT_FILENO, "standard output", cli.clock)
-               : write_backup_file(state->folder, path, args.has("force"), cli.clock);
+      is_piped ? write_as_owner(*state, STDOUT_FILENO, "standard output", cli.clock)
+               : write_backup_file(*state, path, args.has("force"), cli.clock);
   if (!result) return fail(result.error());
   const backup::Written& written = result->written;
-  std::set<std::string> account_data = result->account_data;
-  std::erase_if(account_data,
-                [](const std::string& folder) { return !has_data(folder); });  // only root can tell
   const std::optional<bool> are_stores_current = result->are_stores_current;
   if (are_stores_current == false)
     cli.terminal.err(
@@ -251,10 +304,8 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       {"encrypted", false},
       {"stores_current", are_stores_current ? Value(*are_stores_current) : Value()},
       {"skipped", warn_of_each(cli, result->skipped_files, skipped_file_text)},
-      {"account_data",
-       warn_of_each(
-           cli, account_data,
-           "left out: this data belongs to the account of a service; back it up separately, as root")},
+      {"accounts", list_of_names(written.accounts)},
+      {"account_data", warn_of_lost_accounts(cli, written)},
       {"damaged", warn_of_each(cli, written.damaged_stores,
                                "is damaged or missing, so this backup has at most the last snapshot of that "
                                "store; keep your earlier backups")},
@@ -284,6 +335,9 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       "Copy the services folder, the configuration file and any /etc/p2p_admin/managed-*.json separately.\n",
       state->folder.native(), is_piped ? "standard output" : path, quantity(written.files, "file"),
       text_of_bytes(static_cast<double>(written.bytes)), verdict_of(*result, is_piped)));
+  if (!written.accounts.empty())
+    cli.terminal.note(fmt::format("It includes the data of {} in {}.\n",
+                                  quantity(written.accounts.size(), "service"), launcher::state_root));
   if (result->is_of_coordinator && !are_stores_current.has_value())
     cli.terminal.note(
         "With several coordinators, only the writer's backup is sure to have the latest writes to stores.\n");
@@ -303,13 +357,15 @@ Result<int> restore_backup(const Invocation& args, CliContext& cli) {
   if (!owner.status()) return fail(owner.status().error());
   ::umask(077);  // a stricter one would give folders that the node refuses
   const Result<backup::Restored> restored =
-      backup::restore_state(archive->get(), state->folder, cli.clock.wall());
+      backup::restore_state(archive->get(), state->folder, cli.clock.wall(), state->is_of_package);
   if (!restored) return fail(restored.error());
-  Value document = report_contents(cli, restored->contents);
+  Value document = report_contents(cli, restored->contents, state->is_of_package);
   for (const std::string& warning : restored->warnings) cli.terminal.err("warning: " + warning + '\n');
   if (is_machine_readable(cli.output)) {
     document.set("state_dir", state->folder.native()).set("cluster_id", restored->cluster_id);
     document.set("replaced", restored->replaced.empty() ? Value() : Value(restored->replaced.native()));
+    document.set("replaced_data", list_of_names(restored->replaced_data));
+    document.set("stopped", list_of_names(restored->stopped_services));
     print_document(cli.terminal, cli.output, document);
     return 0;
   }
@@ -319,6 +375,14 @@ Result<int> restore_backup(const Invocation& args, CliContext& cli) {
   if (!restored->replaced.empty())
     cli.terminal.note("The replaced state, with its keys and audit log, is kept in " +
                       restored->replaced.native() + '\n');
+  for (const auto& [name, tree] : restored->contents.accounts)
+    if (state->is_of_package && !tree.entries.empty())
+      cli.terminal.note(
+          fmt::format("restored {} to {}\n", quantity(tree.files, "file"), data_folder_of(name)));
+  for (const std::string& folder : restored->replaced_data)
+    cli.terminal.note("The replaced data is kept in " + folder + '\n');
+  for (const std::string& service : restored->stopped_services)
+    cli.terminal.note(service + " was stopped, because its data was replaced. It starts with the node.\n");
   cli.terminal.note("Changes made after the backup are lost, unless another node has a copy of them.\n");
   cli.terminal.note(steps_after_restore(*restored, state->folder, args.has("state-dir")));
   return 0;
@@ -340,9 +404,11 @@ Command backup_command() {
       .examples = {"p2p_admin backup p2p_admin.tar.gz",
                    "sudo p2p_admin backup - | age -R recipients.txt > backup.age"},
       .description =
-          "Run this on the node's machine; the node can keep running. The archive contains all keys and "
+          "Run this on the node's machine; the node can keep running. It also saves the data of services "
+          "with their own accounts. The archive contains all keys and "
           "secrets, unencrypted, and is created with mode 0600. It does not include the services folder or "
-          "the configuration file, so copy those separately. If a deployed version or a store is damaged, "
+          "the configuration file, so copy those separately. If a deployed version or a store is damaged, or "
+          "an account's data cannot be read, "
           "the rest is saved, and the exit status is 7."};
 }
 
@@ -361,7 +427,8 @@ Command restore_command() {
                        "age -d -i backup.key backup.age | sudo p2p_admin restore -"},
           .description =
               "Stop the nodes on this machine first. The archive is checked before anything changes. The "
-              "previous state is kept in the folder `replaced` inside the state directory."};
+              "previous state is kept in the folder `replaced` inside the state directory. Services with "
+              "their own accounts get their data back too, which requires root and stops their programs."};
 }
 
 }  // namespace p2p

@@ -6,12 +6,16 @@
 #include <vector>
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/files/file_io.hpp"
 #include "base/files/unique_fd.hpp"
 #include "cli/commands/backup/layout.hpp"
+#include "cli/output/cells.hpp"
+#include "launcher/account_files.hpp"
+#include "launcher/data_folder.hpp"
 
 namespace p2p::backup {
 namespace {
@@ -22,8 +26,10 @@ using Type = Entry::Type;
 Result<std::string> state_prefix(const std::vector<Entry>& all) {
   constexpr std::string_view sign = "cluster.json";
   std::set<std::string> prefixes;
+  const std::string of_accounts = '/' + std::string(accounts_folder) + '/';
   for (const Entry& entry : all)
-    if (entry.name == sign || entry.name.ends_with('/' + std::string(sign)))
+    if (const std::string path = '/' + entry.name;
+        path.ends_with('/' + std::string(sign)) && !path.contains(of_accounts))
       prefixes.insert(entry.name.substr(0, entry.name.size() - sign.size()));
   if (prefixes.empty())
     return fail(Errc::invalid_params,
@@ -52,7 +58,7 @@ Result<std::string> state_prefix(const std::vector<Entry>& all) {
 }
 
 /// Adds the entry and its folders. No entry lies below a file or a link, so unpacking never follows one.
-Result<void> add_entry(Contents& contents, const std::string& name, Entry entry) {
+Result<void> add_entry(Tree& contents, const std::string& name, Entry entry) {
   for (auto slash = name.find('/'); slash != name.npos; slash = name.find('/', slash + 1)) {
     const auto folder =
         contents.entries.try_emplace(name.substr(0, slash), Entry{.name = {}, .type = Type::folder});
@@ -100,6 +106,52 @@ Result<void> take_entry(Contents& contents, Entry entry) {
   return add_entry(contents, name, std::move(entry));
 }
 
+/// `path`: of the entry below the accounts' folder, and so it starts with NAME@PORT.
+Result<void> take_account_entry(Contents& contents, const std::string& path, Entry entry) {
+  const std::string account = path.substr(0, path.find('/'));
+  const std::string name = path.substr(std::min(path.size(), account.size() + 1));
+  Tree& tree = contents.accounts[account];
+  tree.prefix = entry.name.substr(0, entry.name.size() - path.size()) + account + '/';
+  if (name.empty() && entry.type != Type::folder)
+    return bad_entry(entry.name, "is not a folder; use an archive made by 'p2p_admin backup'");
+  if (name.empty() || !launcher::is_data(name.substr(0, name.find('/')))) return {};
+  if (entry.type == Type::hard_link) {
+    entry.target = entry.target.starts_with(tree.prefix) ? entry.target.substr(tree.prefix.size()) : "";
+    const auto original = tree.entries.find(entry.target);
+    if (original == tree.entries.end() || original->second.type != Type::file)
+      return bad_entry(
+          entry.name,
+          "is a hard link to something other than a file of the same service; use an archive made by "
+          "'p2p_admin backup'");
+  } else if (entry.type == Type::special ||
+             (entry.type == Type::symbolic_link && !is_link_within_data(name, entry.target))) {
+    contents.skipped_files.insert(launcher::state_root + ('/' + path));
+    return {};
+  }
+  return add_entry(tree, name, std::move(entry));
+}
+
+/// Nothing unless the entry belongs to the folder of an account. Otherwise, its `path` as above.
+std::optional<std::string> path_in_accounts(const Contents& contents, const Entry& entry) {
+  if (contents.prefix.empty()) return std::nullopt;
+  const std::string parent =
+      contents.prefix.substr(0, contents.prefix.rfind('/', contents.prefix.size() - 2) + 1);
+  const std::string prefix = parent + std::string(accounts_folder) + '/';
+  if (!entry.name.starts_with(prefix)) return std::nullopt;
+  std::string path = entry.name.substr(prefix.size());
+  if (!launcher::parse_folder_name(path.substr(0, path.find('/')))) return std::nullopt;
+  return path;
+}
+
+Result<void> unpack_folders(const Destination& destination) {
+  const launcher::ActingAs acting(destination.account);
+  for (const auto& [name, entry] :
+       destination.tree->entries)  // sorted, so each folder comes before its entries
+    if (entry.type == Type::folder && ::mkdir((destination.folder / name).c_str(), 0700) != 0)
+      return system_failure((destination.folder / name).native(), "mkdir");
+  return {};
+}
+
 Result<void> unpack_file(const Entry& entry, const std::string& path, const CopyContent& copy, bool may_run) {
   const UniqueFd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file) return system_failure(path, "open");
@@ -112,8 +164,10 @@ Result<void> unpack_file(const Entry& entry, const std::string& path, const Copy
   return {};
 }
 
-Result<void> unpack_links(const Contents& contents, const std::filesystem::path& folder) {
-  for (const auto& [name, entry] : contents.entries) {
+Result<void> unpack_links(const Destination& destination) {
+  const launcher::ActingAs acting(destination.account);
+  const std::filesystem::path& folder = destination.folder;
+  for (const auto& [name, entry] : destination.tree->entries) {
     const std::string path = folder / name;
     if ((entry.type == Type::symbolic_link && ::symlink(entry.target.c_str(), path.c_str()) != 0) ||
         (entry.type == Type::hard_link && ::link((folder / entry.target).c_str(), path.c_str()) != 0))
@@ -138,6 +192,9 @@ Result<Contents> read_contents(int archive) {
   for (Entry& entry : all) {
     if (entry.name.starts_with(contents.prefix)) {
       if (auto taken = take_entry(contents, std::move(entry)); !taken) return fail(std::move(taken.error()));
+    } else if (const std::optional<std::string> path = path_in_accounts(contents, entry)) {
+      if (auto taken = take_account_entry(contents, *path, std::move(entry)); !taken)
+        return fail(std::move(taken.error()));
     } else if (entry.type != Type::folder) {
       if (contents.prefix.starts_with(entry.name + '/'))
         return bad_entry(entry.name,
@@ -154,28 +211,59 @@ Result<Contents> read_contents(int archive) {
   return contents;
 }
 
-Result<void> unpack_contents(int archive, const Contents& contents, const std::filesystem::path& folder) {
+std::size_t Contents::all_files() const {
+  std::size_t count = files;
+  for (const auto& [name, tree] : accounts) count += tree.files;
+  return count;
+}
+
+std::uint64_t Contents::all_bytes() const {
+  std::uint64_t count = bytes;
+  for (const auto& [name, tree] : accounts) count += tree.bytes;
+  return count;
+}
+
+Result<void> unpack_trees(int archive, const std::vector<Destination>& destinations) {
   std::size_t missing = 0;
-  for (const auto& [name, entry] : contents.entries) {  // sorted, so each folder comes before its entries
-    if (entry.type == Type::file) ++missing;
-    if (entry.type == Type::folder && ::mkdir((folder / name).c_str(), 0700) != 0)
-      return system_failure((folder / name).native(), "mkdir");
+  for (const Destination& destination : destinations) {
+    if (auto made = unpack_folders(destination); !made) return made;
+    for (const auto& [name, entry] : destination.tree->entries)
+      if (entry.type == Type::file) ++missing;
   }
+  ::lseek(archive, 0, SEEK_SET);
   const Result<void> read =
       read_archive(archive, [&](const Entry& entry, const CopyContent& copy) -> Result<void> {
-        if (entry.type != Type::file || !entry.name.starts_with(contents.prefix)) return {};
-        const auto known = contents.entries.find(entry.name.substr(contents.prefix.size()));
-        if (known == contents.entries.end() || known->second.type != Type::file ||
+        const auto to = std::ranges::find_if(
+            destinations, [&](const Destination& each) { return entry.name.starts_with(each.tree->prefix); });
+        if (entry.type != Type::file || to == destinations.end()) return {};
+        const auto known = to->tree->entries.find(entry.name.substr(to->tree->prefix.size()));
+        if (known == to->tree->entries.end() || known->second.type != Type::file ||
             known->second.size != entry.size)
           return {};
         --missing;
-        return unpack_file(entry, folder / known->first, copy, part_of(known->first) == Part::service_data);
+        const launcher::ActingAs acting(to->account);
+        return unpack_file(entry, to->folder / known->first, copy,
+                           to->account.has_value() || part_of(known->first) == Part::service_data);
       });
   if (!read) return read;
   if (missing != 0)
     return fail(Errc::invalid_params,
                 "the archive has changed while it was read; try again when nothing is writing to it");
-  return unpack_links(contents, folder);
+  for (const Destination& destination : destinations)
+    if (auto linked = unpack_links(destination); !linked) return linked;
+  return {};
+}
+
+Result<void> check_room(const std::filesystem::path& folder, std::uint64_t bytes,
+                        const std::string& subject) {
+  std::error_code error;
+  const std::uintmax_t room = std::filesystem::space(folder, error).available;
+  if (error || bytes <= room) return {};
+  return fail(
+      Errc::unavailable,
+      fmt::format("{}: the archive needs {}, but only {} are free; free some disk space and try again",
+                  subject, text_of_bytes(static_cast<double>(bytes)),
+                  text_of_bytes(static_cast<double>(room))));
 }
 
 }  // namespace p2p::backup

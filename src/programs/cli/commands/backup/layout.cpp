@@ -5,6 +5,7 @@
 #include <ranges>
 #include <vector>
 
+#include "launcher/set_aside.hpp"
 #include "node/cluster_files.hpp"
 #include "state/network_files.hpp"
 
@@ -17,6 +18,15 @@ std::vector<std::string_view> path_parts(std::string_view path) {
   std::vector<std::string_view> parts;
   for (const auto part : std::views::split(path, '/')) parts.emplace_back(part.begin(), part.end());
   return parts;
+}
+
+/// ".." is allowed only at the beginning: after another link it could lead anywhere.
+bool climbs_less_than(std::size_t levels, std::string_view target) {
+  if (target.empty() || target.starts_with('/')) return false;
+  const std::vector<std::string_view> steps = path_parts(target);
+  const auto down = std::ranges::find_if(steps, [](std::string_view step) { return step != ".."; });
+  return static_cast<std::size_t>(down - steps.begin()) < levels &&
+         std::find(down, steps.end(), "..") == steps.end();
 }
 
 }  // namespace
@@ -36,7 +46,8 @@ Part part_of(std::string_view name) {
   };
   const bool is_left_out = is_lock_or_temporary || of_node == "run" || of_node == "commands" ||
                            top == "build" || top == "venv" || top == etcd_folder || top == "lost+found" ||
-                           top == replaced_folder || std::ranges::any_of(all_cluster_files(), is_excluded);
+                           top == replaced_folder || top == launcher::set_aside_in_state ||
+                           std::ranges::any_of(all_cluster_files(), is_excluded);
   return is_left_out ? Part::left_out : Part::state;
 }
 
@@ -45,14 +56,13 @@ bool is_database_file(std::string_view name) {
          (name.ends_with(".db") || name.ends_with(".db-wal") || name.ends_with(".snapshot"));
 }
 
-/// ".." is allowed only at the beginning: after another link it could lead anywhere.
 bool is_link_within_service(std::string_view name, std::string_view target) {
-  if (part_of(name) != Part::service_data || target.empty() || target.starts_with('/')) return false;
-  const std::vector<std::string_view> steps = path_parts(target);
-  const auto down = std::ranges::find_if(steps, [](std::string_view step) { return step != ".."; });
-  const auto up = static_cast<std::size_t>(down - steps.begin());
-  return path_parts(name).size() > service_folder_depth + up &&
-         std::find(down, steps.end(), "..") == steps.end();
+  return part_of(name) == Part::service_data &&
+         climbs_less_than(path_parts(name).size() - service_folder_depth, target);
+}
+
+bool is_link_within_data(std::string_view path, std::string_view target) {
+  return climbs_less_than(path_parts(path).size(), target);
 }
 
 }  // namespace p2p::backup

@@ -9,8 +9,9 @@ namespace p2p::backup {
 /// An incomplete backup has an empty folder below this one for each thing that it lacks. Earlier releases leave it out.
 inline constexpr std::string_view lost_folder = ".lost/";
 
-/// The archive's only top folder, so that tar unpacks it in ~/.local/state or /var/lib.
-inline constexpr std::string_view archive_folder = "p2p_admin";
+/// The archive's top folders, so that tar unpacks it in ~/.local/state or /var/lib. The second has a folder NAME@PORT for each
+/// service with its own account.
+inline constexpr std::string_view archive_folder = "p2p_admin", accounts_folder = "p2p_admin-services";
 /// Where `restore` keeps the states that it has replaced.
 inline constexpr std::string_view replaced_folder = "replaced";
 
@@ -27,5 +28,7 @@ enum class Part : std::uint8_t {
 /// Whether a symbolic link with this name and target stays inside the data folder of its service, whatever other links
 /// of this kind there are.
 [[nodiscard]] bool is_link_within_service(std::string_view name, std::string_view target);
+/// The same for a `path` that is relative to the data folder.
+[[nodiscard]] bool is_link_within_data(std::string_view path, std::string_view target);
 
 }  // namespace p2p::backup

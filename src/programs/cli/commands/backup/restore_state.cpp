@@ -10,6 +10,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -22,7 +23,7 @@
 #include "base/secrets/random.hpp"
 #include "base/time/units.hpp"
 #include "cli/commands/backup/layout.hpp"
-#include "cli/output/cells.hpp"
+#include "cli/commands/backup/restore_accounts.hpp"
 #include "database/store_snapshot.hpp"
 #include "pki/ca_bundle.hpp"
 #include "state/cluster_keys.hpp"
@@ -148,26 +149,21 @@ Result<UniqueFd> spool_archive(int pipe, const std::string& path, Restored& rest
   return fail(Errc::invalid_params, "the archive has more than " + size_text(max_unpacked_bytes));
 }
 
-Result<Contents> unpack_archive(int archive, const fs::path& incoming, Restored& restored) {
-  Result<UniqueFd> copy;
-  if (::lseek(archive, 0, SEEK_CUR) != 0) {
-    copy = spool_archive(archive, incoming / "archive", restored);
-    if (!copy) return fail(std::move(copy.error()));
-    archive = copy->get();
-    ::lseek(archive, 0, SEEK_SET);
-  }
+/// A descriptor for reading the archive from its beginning, as often as needed.
+Result<UniqueFd> rewindable_archive(int archive, const fs::path& incoming, Restored& restored) {
+  if (::lseek(archive, 0, SEEK_CUR) != 0) return spool_archive(archive, incoming / "archive", restored);
+  UniqueFd same(::fcntl(archive, F_DUPFD_CLOEXEC, 0));
+  if (!same) return system_failure("the archive", "open");
+  return same;
+}
+
+Result<Contents> unpack_state(int archive, const fs::path& incoming) {
+  ::lseek(archive, 0, SEEK_SET);
   Result<Contents> contents = read_contents(archive);
   if (!contents) return contents;
-  std::error_code error;
-  if (const std::uintmax_t room = fs::space(incoming, error).available; !error && contents->bytes > room)
-    return fail(
-        Errc::unavailable,
-        fmt::format("{}: the archive needs {}, but only {} are free; free some disk space and try again",
-                    incoming.parent_path().native(), text_of_bytes(static_cast<double>(contents->bytes)),
-                    text_of_bytes(static_cast<double>(room))));
-  ::lseek(archive, 0, SEEK_SET);
-  if (auto unpacked = unpack_contents(archive, *contents, incoming); !unpacked)
-    return fail(std::move(unpacked.error()));
+  Result<void> done = check_room(incoming, contents->bytes, incoming.parent_path());
+  if (done) done = unpack_trees(archive, {{&*contents, incoming}});
+  if (!done) return fail(std::move(done.error()));
   return contents;
 }
 
@@ -368,7 +364,8 @@ Result<void> move_all(const Moves& moves, int folder) {
   return {};
 }
 
-Result<void> swap_in(const fs::path& folder, const fs::path& incoming, WallTime now, Restored& restored) {
+Result<void> swap_in(const fs::path& folder, const fs::path& incoming, WallTime now, AccountRestore& accounts,
+                     Restored& restored) {
   const std::string lock_path = folder / ".lock", barrier = incoming / ".barrier";
   const UniqueFd lock(::open(lock_path.c_str(), O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!lock || !lock_file(lock.get(), StateDir::lock_timeout)) return system_failure(lock_path, "lock");
@@ -386,31 +383,62 @@ Result<void> swap_in(const fs::path& folder, const fs::path& incoming, WallTime 
   moves.emplace_back(barrier, folder / unfinished_file);
   for (const std::string& name : *old_names) moves.emplace_back(folder / name, restored.replaced / name);
   for (const std::string& name : *new_names) moves.emplace_back(incoming / name, folder / name);
-  moves.emplace_back(folder / unfinished_file, barrier);
   const UniqueFd empty(::open(barrier.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   if (!empty || ::chmod(folder.c_str(), 0700) != 0 || ::syncfs(lock.get()) != 0)
     return system_failure(folder.native(), "write");
   if (auto moved = move_all(moves, lock.get()); !moved) return moved;
+  Result<void> done = accounts.put_in_place();
+  if (done &&
+      (::syncfs(lock.get()) != 0 || ::rename((folder / unfinished_file).c_str(), barrier.c_str()) != 0))
+    done = system_failure(folder.native(), "write");
+  if (!done)
+    return fail(
+        Errc::unavailable,
+        done.error().message() + "; the restore is incomplete, and no node starts until you restore again");
   if (::syncfs(lock.get()) != 0) return system_failure(folder.native(), "sync");
   return {};
 }
 
+/// Without root, it accepts only an archive in which the accounts have no data.
+Result<void> unpack_accounts(int archive, Contents& contents, AccountRestore& accounts) {
+  if (::getuid() != 0) {
+    const auto is_empty = [](const auto& account) { return account.second.entries.empty(); };
+    if (std::ranges::all_of(contents.accounts, is_empty)) return {};
+    return fail(Errc::forbidden,
+                "the archive has data of services with their own accounts, which only root can restore",
+                Value{{"hint", "run this command with sudo"}});
+  }
+  const Result<void> unpacked = accounts.unpack(archive, contents);
+  if (unpacked || accounts.stopped.empty()) return unpacked;
+  return fail(unpacked.error().code(),
+              fmt::format("{}; {} had to be stopped, and will start with the node",
+                          unpacked.error().message(), fmt::join(accounts.stopped, ", ")));
+}
+
 }  // namespace
 
-Result<Restored> restore_state(int archive, const fs::path& folder, WallTime now) {
+Result<Restored> restore_state(int archive, const fs::path& folder, WallTime now, bool with_accounts) {
   const auto unchanged = [](const Error& error) {
     return fail(error.code(), error.message() + "; nothing was restored", error.detail());
   };
   Workspace workspace(folder);
   if (auto opened = workspace.open(); !opened) return unchanged(opened.error());
   Restored restored;
-  Result<Contents> contents = unpack_archive(archive, workspace.incoming(), restored);
+  const Result<UniqueFd> file = rewindable_archive(archive, workspace.incoming(), restored);
+  if (!file) return unchanged(file.error());
+  Result<Contents> contents = unpack_state(file->get(), workspace.incoming());
   if (!contents) return unchanged(contents.error());
   restored.contents = *std::move(contents);
   if (auto ready = prepare_incoming(folder, workspace.incoming(), restored); !ready)
     return unchanged(ready.error());
-  if (auto swapped = swap_in(folder, workspace.incoming(), now, restored); !swapped)
+  AccountRestore accounts;
+  if (with_accounts)
+    if (auto ready = unpack_accounts(file->get(), restored.contents, accounts); !ready)
+      return unchanged(ready.error());
+  if (auto swapped = swap_in(folder, workspace.incoming(), now, accounts, restored); !swapped)
     return fail(std::move(swapped.error()));
+  restored.stopped_services = accounts.stopped;
+  restored.replaced_data = accounts.replaced;
   return restored;
 }
 

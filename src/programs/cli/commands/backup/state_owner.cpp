@@ -35,6 +35,15 @@ Result<void> prepare_packaged_state_dir(const std::filesystem::path& folder) {
   return {};
 }
 
+bool is_state_of_package(const std::filesystem::path& folder, bool is_named) {
+  std::error_code ignored;
+  if (folder == packaged_state_dir || std::filesystem::equivalent(folder, packaged_state_dir, ignored))
+    return true;
+  const auto user = packaged_user();
+  struct stat facts{};
+  return !is_named && user && ::stat(folder.c_str(), &facts) == 0 && facts.st_uid == user->uid;
+}
+
 ActingAsOwner::ActingAsOwner(const std::filesystem::path& folder)
     : was_root_(::geteuid() == 0), group_(::getegid()) {
   std::filesystem::path nearest = folder;

@@ -20,6 +20,10 @@ namespace p2p::backup {
 /// directories, other users than root, or a directory that is in use.
 [[nodiscard]] Result<void> prepare_packaged_state_dir(const std::filesystem::path& folder);
 
+/// Whether the accounts of this machine's services belong with this state directory, which is not so for a copy that someone
+/// only looks into. `is_named`: by --state-dir.
+[[nodiscard]] bool is_state_of_package(const std::filesystem::path& folder, bool is_named);
+
 /// While it lives, a process of root has the effective user and group of the folder's owner; if the folder is missing,
 /// those of its nearest parent.
 class ActingAsOwner {

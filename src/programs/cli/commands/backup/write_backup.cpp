@@ -15,6 +15,7 @@
 #include "cli/commands/backup/contents.hpp"
 #include "cli/commands/backup/layout.hpp"
 #include "database/store_database.hpp"
+#include "launcher/account_files.hpp"
 
 namespace p2p::backup {
 namespace {
@@ -23,6 +24,9 @@ constexpr std::uint64_t copy_piece_bytes = std::uint64_t{1} << 20;
 /// A file of a service up to this size is read into memory, and read again if it changes meanwhile.
 constexpr std::uint64_t max_reread_bytes = 16 * copy_piece_bytes;
 constexpr int max_reads = 5;
+/// The data of accounts stops this short of an archive's limits, which leaves room for the headers and the notes of what is lost.
+constexpr std::size_t spare_entries = 2000;
+constexpr std::uint64_t spare_bytes = std::uint64_t{4} << 30;
 
 bool has_changed(int file, const struct stat& before) {
   struct stat now{};
@@ -45,8 +49,9 @@ class TarWriter {
   TarWriter(int file, std::string path)
       : file_(file), path_(std::move(path)), archive_(libarchive.write_new(), libarchive.write_free) {}
 
-  Result<Written> write(const Snapshot& snapshot, const std::vector<std::string>& lost_versions) {
-    const Result<void> done = write_all_entries(snapshot, lost_versions);
+  Result<Written> write(const Snapshot& snapshot, const std::vector<std::string>& lost_versions,
+                        const std::set<std::string>& accounts) {
+    const Result<void> done = write_all_entries(snapshot, lost_versions, accounts);
     if (done) return written_;
     is_abandoned_ = true;  // freeing the archive would append its end
     return fail(done.error());
@@ -60,7 +65,8 @@ class TarWriter {
     return writer.output_ ? static_cast<la_ssize_t>(size) : -1;
   }
 
-  Result<void> write_all_entries(const Snapshot& snapshot, std::vector<std::string> lost) {
+  Result<void> write_all_entries(const Snapshot& snapshot, std::vector<std::string> lost,
+                                 const std::set<std::string>& accounts) {
     // This format takes names as bytes, whatever the locale is.
     if (libarchive.write_set_format_gnutar(archive_.get()) != ARCHIVE_OK ||
         libarchive.write_add_filter_gzip(archive_.get()) != ARCHIVE_OK ||
@@ -78,6 +84,11 @@ class TarWriter {
           each.bytes == converted_store && !whole_databases_.contains(database_of(each.entry)))
         written_.damaged_stores.push_back(database_of(each.entry));
     lost.insert(lost.end(), written_.damaged_stores.begin(), written_.damaged_stores.end());
+    for (const std::string& name : accounts)
+      if (auto added = add_account(name); !added) return added;
+    enter(std::string(archive_folder), {::geteuid(), ::getegid()});
+    for (const auto& [folder, why] : written_.lost_accounts)
+      lost.push_back(std::string(accounts_folder) + folder.substr(folder.rfind('/')));
     for (const std::string& name : lost)
       if (auto noted = header({.name = std::string(lost_folder) + name,
                                .type = Entry::Type::folder,
@@ -97,6 +108,59 @@ class TarWriter {
     return add_file_of_service(each.entry, source);
   }
 
+  /// The entries that follow are in this folder of the archive, and belong to this user.
+  void enter(std::string folder, launcher::UserIds user) {
+    folder_ = std::move(folder);
+    user_ = user;
+    owner_ = name_of_uid(user.uid);
+  }
+
+  /// Data that cannot be read makes the backup incomplete, but must not cost the cluster its keys.
+  Result<void> add_account(const std::string& name) {
+    const std::string folder = launcher::state_root + ('/' + name);
+    const launcher::Outcome<launcher::Request> service = launcher::parse_folder_name(name);
+    if (!service) return {};
+    const launcher::ActingAs root(::getuid() == 0 ? std::optional(launcher::UserIds{}) : std::nullopt);
+    Result<void> done;
+    launcher::read_account_files(*service, [&](const launcher::AccountFile& each) {
+      struct stat facts{};
+      if (each.file) (void)::fstat(each.file.get(), &facts);  // a failure shows when it is read
+      if (entries_ + spare_entries > max_entries ||
+          written_.bytes + static_cast<std::uint64_t>(facts.st_size) + spare_bytes > max_unpacked_bytes) {
+        written_.lost_accounts.emplace(folder, "it has more files or bytes than fit into a backup");
+        return false;
+      }
+      done = add_account_file(name, each);
+      return done.has_value();
+    });
+    if (!written_.lost_accounts.contains(folder)) written_.accounts.insert(folder);
+    return done;
+  }
+
+  Result<void> add_account_file(const std::string& account, const launcher::AccountFile& each) {
+    using Kind = launcher::AccountFile::Kind;
+    const std::string folder = launcher::state_root + ('/' + account), source = folder + '/' + each.path;
+    Entry entry{.name = each.path, .mode = each.mode & 0700U, .modified = each.modified};
+    if (each.kind == Kind::unreadable) {
+      written_.lost_accounts.emplace(
+          folder, each.path.empty() ? each.text : shown_name(each.path) + ": " + each.text);
+      return {};
+    }
+    if (each.path.empty()) enter(std::string(accounts_folder) + '/' + account, each.owner);
+    if (each.kind == Kind::file) return add_open_file(entry, each.file.get(), source, source);
+    if (each.kind == Kind::folder) {
+      entry.type = Entry::Type::folder;
+    } else if (each.kind == Kind::link && each.text.size() <= max_name_bytes &&
+               is_link_within_data(each.path, each.text)) {
+      entry.type = Entry::Type::symbolic_link;
+      entry.target = each.text;
+    } else {
+      written_.skipped_files.push_back(source);
+      return {};
+    }
+    return header(entry);
+  }
+
   /// A database comes before its WAL and its snapshot, which are needed only if it is damaged.
   Result<void> add_database_file(const Entry& entry, const std::string& source) {
     if (whole_databases_.contains(database_of(entry))) return {};
@@ -108,23 +172,29 @@ class TarWriter {
     return add_bytes(entry, *image);
   }
 
-  Result<void> add_file_of_service(Entry entry, const std::string& source) {
+  Result<void> add_file_of_service(const Entry& entry, const std::string& source) {
     const UniqueFd file(::open(source.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     if (!file && errno == ENOENT) return {};  // the service has deleted it meanwhile
+    if (!file) return system_failure(source, "open");
+    return add_open_file(entry, file.get(), source, entry.name);
+  }
+
+  /// `shown`: its name if it has to be reported as changed.
+  Result<void> add_open_file(Entry entry, int file, const std::string& source, const std::string& shown) {
     for (int reads = 1;; ++reads) {
       struct stat facts{};
-      if (!file || ::fstat(file.get(), &facts) != 0) return system_failure(source, "open");
+      if (::fstat(file, &facts) != 0) return system_failure(source, "open");
       entry.size = static_cast<std::uint64_t>(facts.st_size);
       if (entry.size > max_reread_bytes) {
-        const Result<void> added = add_stream(entry, file.get(), source);
-        if (has_changed(file.get(), facts)) written_.changed_files.push_back(entry.name);
+        const Result<void> added = add_stream(entry, file, source);
+        if (has_changed(file, facts)) written_.changed_files.push_back(shown);
         return added;
       }
-      const Result<std::string> bytes = read_at(file.get(), 0, entry.size, source);
+      const Result<std::string> bytes = read_at(file, 0, entry.size, source);
       if (!bytes) return fail(bytes.error());
-      const bool is_torn = has_changed(file.get(), facts);
+      const bool is_torn = has_changed(file, facts);
       if (is_torn && reads < max_reads) continue;
-      if (is_torn) written_.changed_files.push_back(entry.name);
+      if (is_torn) written_.changed_files.push_back(shown);
       return add_bytes(entry, *bytes);
     }
   }
@@ -154,16 +224,17 @@ class TarWriter {
                                                                         libarchive.entry_free);
     const bool is_folder = entry.type == Entry::Type::folder,
                is_link = entry.type == Entry::Type::symbolic_link;
-    libarchive.entry_set_pathname(made.get(), (std::string(archive_folder) + '/' + entry.name).c_str());
+    libarchive.entry_set_pathname(made.get(), (folder_ + '/' + entry.name).c_str());
     libarchive.entry_set_filetype(made.get(), is_folder ? AE_IFDIR : is_link ? AE_IFLNK : AE_IFREG);
     if (is_link) libarchive.entry_set_symlink(made.get(), entry.target.c_str());
     libarchive.entry_set_perm(made.get(), entry.mode);
     libarchive.entry_set_size(made.get(), static_cast<la_int64_t>(entry.size));
     libarchive.entry_set_mtime(made.get(), entry.modified, 0);
-    libarchive.entry_set_uid(made.get(), ::geteuid());
-    libarchive.entry_set_gid(made.get(), ::getegid());
+    libarchive.entry_set_uid(made.get(), user_.uid);
+    libarchive.entry_set_gid(made.get(), user_.gid);
     libarchive.entry_set_uname(made.get(), owner_.c_str());
     if (libarchive.write_header(archive_.get(), made.get()) != ARCHIVE_OK) return failure();
+    ++entries_;
     if (!is_folder) ++written_.files;
     written_.bytes += entry.size;
     return {};
@@ -184,7 +255,10 @@ class TarWriter {
 
   const int file_;
   const std::string path_;
-  const std::string owner_ = name_of_uid(::geteuid());
+  std::string folder_{archive_folder};
+  launcher::UserIds user_{::geteuid(), ::getegid()};
+  std::string owner_ = name_of_uid(user_.uid);
+  std::size_t entries_ = 0;
   Result<void> output_;
   bool is_abandoned_ = false;
   Written written_;
@@ -195,9 +269,9 @@ class TarWriter {
 }  // namespace
 
 Result<Written> write_backup(const Snapshot& snapshot, const std::vector<std::string>& lost_versions,
-                             int file, const std::string& path) {
+                             const std::set<std::string>& accounts, int file, const std::string& path) {
   if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
-  return TarWriter(file, path).write(snapshot, lost_versions);
+  return TarWriter(file, path).write(snapshot, lost_versions, accounts);
 }
 
 Result<void> verify_backup(const Written& written, int file, const std::string& path) {
@@ -205,7 +279,7 @@ Result<void> verify_backup(const Written& written, int file, const std::string& 
   (void)::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);  // so that it is read from the disk
   if (::lseek(file, 0, SEEK_SET) != 0) return system_failure(path, "seek");
   const Result<Contents> found = read_contents(file);
-  if (found && found->files == written.files && found->bytes == written.bytes) return {};
+  if (found && found->all_files() == written.files && found->all_bytes() == written.bytes) return {};
   return fail(Errc::unavailable, path + ": failed its verification and was discarded: " +
                                      (found ? "files are missing" : found.error().message()));
 }
