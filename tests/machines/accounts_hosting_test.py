@@ -56,7 +56,7 @@ class Hosting(AccountCase):
         own = self.runs("notes", 2)
         self.assertEqual(self.shell("notes", "cd $DATA && test -L link && ls && cat lines").split(),
                          ["lines", "link", "sparse", "one", "two", "stopped"])
-        self.assertIn(own["data"] + ": left out", self.ctl.run("p2p_admin backup /root/backup.tar.gz").err)
+        self.assertIn("p2p_admin-services/notes@8001/lines", self.lines("p2p_admin backup - | tar -tz"))
 
         self.call("notes.append", text="own")
         self.install("notes", SHARED, version=3)

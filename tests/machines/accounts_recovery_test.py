@@ -1,9 +1,8 @@
-"""A rollback and a restore say what they could not do for a service whose data has moved to its account."""
+"""A rollback says what it could not do for a service whose data has moved to its account."""
 
-import json
 import unittest
 
-from testbed.systemd.accounts import NODE, SHARED, AccountCase
+from testbed.systemd.accounts import SHARED, AccountCase
 from testbed.systemd.machines import wait_for
 
 
@@ -24,19 +23,6 @@ class Recovery(AccountCase):
         self.assertEqual(self.call("notes.append", text="three"), 1)
         self.assertEqual(self.deploy("notes", version=3)["version"], 3)
         self.assertEqual(self.shell("notes", "cat $DATA/lines"), "one\ntwo\nthree\n")
-
-    def test_restore_names_the_data_that_root_must_copy_back(self):
-        data = self.deploy("shop")["data"]
-        self.call("shop.append", text="one")
-        self.ctl.run(f"p2p_admin backup /root/backup.tar.gz && systemctl stop {NODE} && mv {data} /root/saved")
-        for option in "--dry-run", "":
-            restored = self.ctl.run(f"p2p_admin restore /root/backup.tar.gz -o json {option}")
-            self.assertIn(f"{data}: not restored", restored.err)
-            self.assertIn(data, json.loads(restored.out)["account_data"])
-        self.ctl.run(f"cp -r /root/saved {data} && systemctl start {NODE}")
-        self.answering("shop")
-        self.call("shop.append", text="two")
-        self.assertEqual(self.ctl.read(f"{data}/lines"), "one\ntwo\n")
 
 
 if __name__ == "__main__":

@@ -73,6 +73,7 @@ enum class ProblemCode : std::uint8_t {
   stateful_copy_killed,
   restore_unsettled,
   restore_not_moved,
+  files_set_aside,
   data_lost,
   data_left_behind,
   store_damaged,

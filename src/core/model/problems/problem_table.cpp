@@ -282,6 +282,12 @@ constexpr ProblemType all[]{
          "`p2p_admin service move {0} --node {1}`",
      .meaning = "A restore on another machine was interrupted before the move. It is listed for a day, or until that node restarts.",
      .remedy = "Move the copy. If it has written data since the backup, make a new backup and restore that instead."},
+    {.code = files_set_aside, .name = "files_set_aside", .kind = "folder", .is_warning = true,
+     .names = &ProblemScope::service, .subject = "the working folder of {0}",
+     .text = "the working folder of {0} was discarded, and had files that were written there: {1}; keep such files in the service's "
+         "`data_dir`; to end this warning, save what you need and delete {2}",
+     .meaning = "A service has written files beside its code, and its next process does not have them. It is listed for a week.",
+     .remedy = "Make the service write to its `data_dir`, and copy the files there. Then delete the folder that the warning names."},
     {.code = data_lost, .name = "data_lost", .kind = "deployment", .is_warning = true, .is_of_cluster = true,
      .names = &ProblemScope::service, .subject = "{0} has started without its data",
      .text = "{0} has started without its data: its data folder on {1} was empty; the data is on the former disk or "

@@ -16,6 +16,7 @@
 #include "base/files/staged_file.hpp"
 #include "hosting/compiling/compile_command.hpp"
 #include "hosting/folder/remove_tree.hpp"
+#include "hosting/processes/discard_work_folder.hpp"
 
 namespace p2p {
 namespace {
@@ -71,10 +72,12 @@ int owner_of(const std::string& name) {
   return 0;
 }
 
-/// Called when a node starts: a file with our own pid belongs to an earlier process that had the same pid.
+/// Called when a node starts. After a reboot, the pid of the earlier node may be our own, that of one of our threads, or that of
+/// another user's process, which cannot be a node of this state directory.
 bool is_leftover(const std::string& name) {
   const int pid = owner_of(name);
-  return pid > 0 && (pid == ::getpid() || !process_exists(pid));
+  return pid > 0 && (pid == ::getpid() || ::kill(pid, 0) != 0 ||
+                     ::access(("/proc/self/task/" + std::to_string(pid)).c_str(), F_OK) == 0);
 }
 
 /// When the builds of a folder were last used; `now` while a process uses them.
@@ -230,7 +233,11 @@ void BuildStore::remove_unused(fs::file_time_type now) const {
   std::vector<fs::path> old;
   for (fs::directory_iterator it(root_, error), end; !error && it != end; it.increment(error))
     if (it->is_directory(error) && now - last_use(it->path(), now) > unused_for) old.push_back(it->path());
-  for (const fs::path& path : old) remove_tree(path, error);
+  for (const fs::path& path : old) {
+    for (fs::directory_iterator it(path, error), end; !error && it != end; it.increment(error))
+      if (owner_of(it->path().filename()) > 0) discard_work_folder(it->path());
+    remove_tree(path, error);
+  }
 }
 
 void BuildStore::remove_leftovers() const {
@@ -240,7 +247,7 @@ void BuildStore::remove_leftovers() const {
     std::vector<fs::path> old;
     for (fs::directory_iterator in(it->path(), inside), last; !inside && in != last; in.increment(inside))
       if (is_leftover(in->path().filename().string())) old.push_back(in->path());
-    for (const fs::path& path : old) remove_tree(path, inside);
+    for (const fs::path& path : old) discard_work_folder(path);
   }
 }
 
