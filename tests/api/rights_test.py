@@ -7,7 +7,6 @@ steps, and then returns, fails or hangs until its deadline. P2P_SEEDS=1,2,3 choo
 import collections
 import concurrent.futures
 import itertools
-import json
 import os
 import pathlib
 import random
@@ -15,15 +14,15 @@ import shutil
 import unittest
 
 from testbed import npm_packages
-from testbed.local.node import Folders, Node, replace, run_program
+from testbed.local.node import Folders, Node, replace
 from testbed.wire import LOOP, until
 
 HERE = pathlib.Path(__file__).resolve().with_name("rights")
-STRICT = "promote_late_calls = false\n"
+STORED = "promote_late_calls = true\n"  # in packages of 1.5.0
 ROLES = ["viewer", "operator", "admin"]
 NEEDED = dict(zip(["viewer", "editor", "admin"], ROLES))
-SERVICES = {"py": ("main.py", ""), "py_strict": ("main.py", STRICT),
-            "js": ("main.mjs", 'nodejs = "node"\n'), "js_strict": ("main.mjs", 'nodejs = "node"\n' + STRICT),
+SERVICES = {"py": ("main.py", ""), "py_stored": ("main.py", STORED),
+            "js": ("main.mjs", 'nodejs = "node"\n'), "js_stored": ("main.mjs", 'nodejs = "node"\n' + STORED),
             "cpp": ("main.cpp", ""), "cpp_apart": ("main.cpp", 'isolation = "process"\n')}
 numbers = itertools.count()
 
@@ -82,25 +81,18 @@ class RightsCase(unittest.TestCase):
         seen = self.settled().get(inner["id"])
         return seen and (seen["user"].split("@")[0], seen["role"])
 
-    def promoted(self, user):
-        return [(record["object"].split("@")[0], record["params"]["after"]) for record in self.node.audit()
-                if record["outcome"] == "promoted" and record["actor"] == user]
-
-    def warnings(self):
-        _, out, _ = run_program(self.node.folders, "status", "-o", "json", "--coord", f"{LOOP}:{self.node.port}")
-        return [row["warning"] for row in json.loads(out)["warnings"] if "as_service" in row["warning"]]
-
 
 class ScriptedSdk:
-    """`names` begins with the service that promotes late calls, and the one that does not."""
+    """`names` begins with two services in the language under test."""
 
     def late(self, role, service, method, end="return", how="plain"):
         inner = step(service, method, late=True, how=how)
         return self.identity(role, step(service, "viewer", inner, end=end), inner)
 
-    def test_after_a_failure_or_without_promotion_work_has_at_most_the_callers_and_the_services_role(self):
-        usual, strict = self.names[:2]
-        for service, end, how in (usual, "fail", "plain"), (strict, "return", "plain"), (usual, "return", "queue"):
+    def test_work_that_outlives_its_method_has_at_most_the_callers_and_the_services_role(self):
+        usual, stored = self.names[:2]
+        for service, end, how in ((usual, "fail", "plain"), (usual, "return", "plain"), (stored, "return", "plain"),
+                                  (usual, "return", "queue")):
             with self.subTest(service=service, end=end, how=how):
                 self.assertIsNone(self.late("viewer", service, "editor", end, how))
                 self.assertEqual(self.late("viewer", service, "viewer", end, how), ("viewer", "viewer"))
@@ -111,9 +103,9 @@ class ScriptedSdk:
         self.assertIsNone(self.late("admin", self.names[0], "viewer", "hang", "queue"))
 
     def test_spawn_and_as_service_keep_the_services_identity(self):
-        strict = self.names[1]
+        service = self.names[0]
         for how, end in itertools.product(["spawn", "as_service"], ["return", "fail"]):
-            self.assertEqual(self.late("viewer", strict, "editor", end, how), (f"service:{strict}", "operator"))
+            self.assertEqual(self.late("viewer", service, "editor", end, how), (f"service:{service}", "operator"))
 
     def test_a_shared_queue_gives_each_job_the_rights_of_its_own_caller(self):
         service = self.names[0]
@@ -137,14 +129,12 @@ class ScriptedSdk:
                     self.check(plan, seen, situations)
         for name, situation in itertools.product(self.names, ["own", "inherited", "refused", "abandoned"]):
             self.assertGreater(situations[name, situation], 0, (name, situation))
-        self.assertGreater(situations[self.names[0], "promoted"], 0)
 
-    def check(self, plan, seen, situations, promoted_from=None):
+    def check(self, plan, seen, situations):
         caller, service = seen.get(plan["id"]), plan["service"]
         own = (f"service:{service}@{self.node.id}", "operator")
         for inner in plan["steps"] if caller else ():
             used = seen.get(inner["id"])
-            may_be_promoted = service == self.names[0] and inner["how"] == "plain" and inner["late"] and caller.get("returned")
             situations[service, "abandoned"] += plan["end"] == "hang"
             if used is None:
                 situations[service, "refused"] += ROLES.index(caller["role"]) < ROLES.index(NEEDED[inner["method"]])
@@ -153,17 +143,15 @@ class ScriptedSdk:
             if inner["how"] in ("spawn", "as_service"):
                 self.assertEqual((used["user"], used["role"]), own, plan)
                 situations[service, "own"] += 1
-            elif may_be_promoted and (used["user"], used["role"]) == own:
-                situations[service, "promoted"] += 1
             else:
-                self.assertIn(used["user"], (caller["user"], promoted_from), (inner["id"], plan))
+                self.assertEqual(used["user"], caller["user"], (inner["id"], plan))
                 self.assertLessEqual(ROLES.index(used["role"]), ROLES.index(caller["role"]), plan)
                 situations[service, "inherited"] += 1
-            self.check(inner, seen, situations, caller["user"] if may_be_promoted else None)
+            self.check(inner, seen, situations)
 
 
 class PythonAndCpp(ScriptedSdk, RightsCase):
-    names = ("py", "py_strict", "cpp", "cpp_apart")
+    names = ("py", "py_stored", "cpp", "cpp_apart")
 
     def test_a_cpp_process_keeps_two_calls_of_one_trace_apart(self):
         for first, second in ("plain", "as_service"), ("as_service", "plain"):
@@ -171,10 +159,6 @@ class PythonAndCpp(ScriptedSdk, RightsCase):
             self.send("viewer", step("py", "viewer", *(step("cpp_apart", "viewer", inner[how], how=how) for how in inner)))
             seen = self.settled()
             self.assertEqual([how for how in inner if inner[how]["id"] in seen], ["as_service"])
-
-    def test_a_promoted_call_into_a_cpp_process_is_audited(self):
-        self.send("viewer", step("py", "viewer", step("cpp_apart", "viewer", step("cpp_apart", "editor"), late=True)), "ivy")
-        until(lambda: self.promoted("ivy") == [("cpp_apart/viewer", "py/viewer")], "an audit record")
 
     def test_a_cpp_process_can_call_for_a_task_which_has_no_trace(self):
         inner = step("py", "editor")
@@ -197,29 +181,16 @@ class RoleInServiceToml(RightsCase):
 
 
 class Nodejs(ScriptedSdk, RightsCase):
-    names = ("js", "js_strict")
+    names = ("js", "js_stored")
 
 
-class Promotion(RightsCase):
-    names = ("py", "py_strict")
+class Refusals(RightsCase):
+    names = ("py", "py_stored")
 
-    def test_only_a_call_that_needs_it_is_audited_and_warned_of(self):
-        harmless = ("viewer", "viewer", "plain"), ("operator", "editor", "plain"), ("viewer", "editor", "as_service")
-        for role, method, how in harmless:
-            inner = step("py", method, late=True, how=how)
-            self.assertEqual(self.identity(role, step("py", "viewer", inner), inner, "eve"), ("service:py", "operator"))
-        self.assertNotIn("promoted_methods", self.node.service("py")["health"])
-        indirect = step("py_strict", "editor")
-        plan = step("py", "viewer", step("py_strict", "viewer", indirect, late=True))
-        self.assertEqual(self.identity("viewer", plan, indirect, "eve"), ("service:py", "operator"))
-        until(lambda: self.promoted("eve") == [("py_strict/editor", "py/viewer")], lambda: str(self.promoted("eve")))
-        self.assertIn("the method viewer", until(self.warnings, "a warning")[0])
+    def test_the_author_is_told_that_the_old_setting_has_no_effect(self):
+        self.node.wait_log("py_stored: `promote_late_calls = true` has no effect")
 
-
-class RemotePromotion(RightsCase):
-    names = ("py",)
-
-    def test_a_call_to_another_node_is_audited_where_it_was_promoted(self):
+    def test_they_name_spawn_and_as_service_on_any_node(self):
         other = Folders()
         self.addCleanup(other.close)
         other.put("far", files_of("py"))
@@ -227,13 +198,12 @@ class RemotePromotion(RightsCase):
             "--coord", f"{LOOP}:{self.node.port}", "--state-dir", self.node.folders.state, "--services-dir", other.services])
         self.addCleanup(worker.close)
         self.node.wait_call("far/report")
-        refused, allowed = step("far", "editor", late=True), step("far", "editor", late=True)
-        self.send("viewer", step("py", "viewer", refused, end="fail"))
-        self.send("viewer", step("py", "viewer", allowed))
-        self.settled()
-        self.assertEqual(list(self.node.call("far/report")["seen"]), [allowed["id"]])
-        until(lambda: self.promoted("viewer") == [("far/editor", "py/viewer")], "an audit record")
-        until(self.warnings, "a warning")
+        for service in "py", "far":
+            refused = step(service, "editor", late=True)
+            self.send("viewer", step("py", "viewer", refused))
+            self.assertNotIn(refused["id"], self.settled())
+            self.assertRegex(self.node.call("py/report")["errors"][refused["id"]], "py/viewer has ended.*spawn or as_service")
+        self.assertEqual(self.node.call("far/report")["seen"], {})
 
 
 if __name__ == "__main__":

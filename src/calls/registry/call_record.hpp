@@ -27,7 +27,7 @@
 namespace p2p {
 
 struct AuditedCall;
-struct Promotion;
+class ConcurrencySlot;
 
 /// Receives the result of a call that came from outside the node.
 class CallReceiver {
@@ -75,10 +75,10 @@ struct CallRecord final : detail::CallTrace, DeadlineWheel::Entry, detail::Compl
   bool is_retry = false;                         ///< from CallRequest
   bool is_check = false;                         ///< a health check, which is not counted
   bool is_node_error = false;  ///< the method's error is the node's: its process has refused or lost the call
-  std::int64_t result_age_ns = -1;             ///< as CallReceiver::age_ns, of the latest call this one made
-  Value audited_params;                        ///< the parameters, when a service calls an audited method
-  std::uint64_t audit_id = 0;                  ///< AuditedCall::id of such a call
-  std::shared_ptr<const Promotion> promotion;  ///< usually null
+  std::int64_t result_age_ns = -1;        ///< as CallReceiver::age_ns, of the latest call this one made
+  Value audited_params;                   ///< the parameters, when a service calls an audited method
+  std::uint64_t audit_id = 0;             ///< AuditedCall::id of such a call
+  std::shared_ptr<ConcurrencySlot> slot;  ///< null unless work of a method with a limiter may outlive it
 
   /// The caller whose text the context's views point to, kept by this record or a parent.
   [[nodiscard]] CallerPtr identity() const {

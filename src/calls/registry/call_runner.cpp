@@ -28,7 +28,6 @@
 #include "model/may_have_run.hpp"
 #include "model/service_health.hpp"
 #include "registry/node_call.hpp"
-#include "registry/promotion.hpp"
 
 namespace p2p {
 namespace {
@@ -108,8 +107,6 @@ void CallRunner::release_record(CallRecord& record) {
   record.clear_trace();
   record.is_retry = false;
   if (record.caller != nullptr) record.caller.reset();
-  if (record.promotion != nullptr) [[unlikely]]
-    record.promotion.reset();
   if (!record.audited_params.is_null()) record.audited_params = Value();
   ++record.serial;
   free_.push_back(&record);
@@ -372,11 +369,8 @@ P2P_HOT void CallRunner::inherit(CallRecord& record, Context* parent, const Call
     context.depth = static_cast<std::uint8_t>(parent->depth + 1);
     context.caller = parent->caller;
     context.service = parent->service;
-    if (const auto* const outer = static_cast<const CallRecord*>(parent->owner)) {
+    if (const auto* const outer = static_cast<const CallRecord*>(parent->owner))
       record.continue_trace(*outer);
-      if (outer->promotion != nullptr && !as_service) [[unlikely]]
-        record.promotion = outer->promotion;
-    }
   }
   if (as_service || context.caller.role == Role::none) {
     context.caller = {self->subject, self->role, node_id_};
@@ -512,8 +506,6 @@ P2P_HOT std::coroutine_handle<> CallRunner::invoke(CallRecord& record, const Met
     return send_to_home_loop(record, method);
   if (!covers(record.context.caller.role, method.role)) [[unlikely]]
     return deny(record, method);
-  if (record.promotion != nullptr) [[unlikely]]
-    record.promotion->note_local_call(record.context.caller, method);
   if (method.cache != nullptr) [[unlikely]]
     return invoke_cached(record, method);
   const bool audits = audit_ != nullptr && method.role == Role::admin;

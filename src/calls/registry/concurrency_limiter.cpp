@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "registry/call_runner.hpp"
+#include "registry/concurrency_slot.hpp"
 
 namespace p2p {
 
@@ -33,6 +34,8 @@ void ConcurrencyLimiter::release(CallRecord& record) {
   record.is_queued = false;
   if (const auto place = std::find(waiting_.begin(), waiting_.end(), &record); place != waiting_.end())
     waiting_.erase(place);
+  else if (record.slot != nullptr)
+    record.slot->take_over();
   else
     --running_;
 }
@@ -48,6 +51,7 @@ CallRecord* ConcurrencyLimiter::admit_next() {
 void CallRunner::release_limiter(CallRecord& record) {
   ConcurrencyLimiter& gate = *record.method->limiter;
   gate.release(record);
+  record.slot.reset();
   admit_waiting(gate);
 }
 

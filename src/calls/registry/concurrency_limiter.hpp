@@ -2,7 +2,8 @@
 // many more wait in a queue, first come first served; beyond that, calls are refused.
 //
 // Only methods with such a limit have one. A queued call is pinned, counted and timed like a running one: a
-// reload lets it finish on the version it was sent to, and its deadline applies.
+// reload lets it finish on the version it was sent to, and its deadline applies. A call counts until its work has
+// ended, which can be later than its coroutine (concurrency_slot.hpp).
 //
 // Threads: the home loop. A method with a limiter runs there even if it is threadsafe.
 #pragma once
@@ -31,6 +32,8 @@ class ConcurrencyLimiter {
   [[nodiscard]] bool try_acquire(CallRecord& record);
   /// `record` has ended, whether it was running or queued.
   void release(CallRecord& record);
+  /// The work that has outlived a running call has ended.
+  void release_slot() noexcept { --running_; }
   /// The first queued call, if one more may run now; it then counts as running. Null otherwise.
   [[nodiscard]] CallRecord* admit_next();
 

@@ -1,9 +1,12 @@
 // max_concurrency: how many calls of a method run at once, and what happens to queued ones.
 #include "registry/concurrency_limiter.hpp"
 
+#include <random>
+
 #include <gtest/gtest.h>
 
 #include "model/may_have_run.hpp"
+#include "registry/concurrency_slot.hpp"
 #include "testing/fake_node.hpp"
 
 namespace p2p {
@@ -29,7 +32,15 @@ class Narrow : public BaseService {
   SERVICE_METHOD(ask, (), public = true, role = "viewer", timeout = 600);
   Task<Value> ask() { co_return co_await proxy["narrow"]["work"](); }
 
+  /// Starts work that continues until the test drops its slot.
+  SERVICE_METHOD(begin, (), public = true, role = "viewer", max_concurrency = 2, timeout = 600);
+  Task<> begin() {
+    jobs.push_back(ConcurrencySlot::of(co_await this_call()));
+    co_await sleep(1_s);
+  }
+
   int running = 0, most = 0, done = 0;
+  std::vector<std::shared_ptr<ConcurrencySlot>> jobs;
 };
 
 struct ConcurrencyLimiterTest : testing::Test {
@@ -169,6 +180,43 @@ TEST_F(ConcurrencyLimiterTest, raising_the_limit_admits_waiting_calls) {
   node.executor.run_ready();
   EXPECT_EQ(narrow.object().running, 5);
   EXPECT_EQ(waiting(), 1u);
+}
+
+TEST_F(ConcurrencyLimiterTest, work_counts_until_it_ends_however_its_call_has_ended) {
+  auto& jobs = narrow.object().jobs;
+  const ConcurrencyLimiter& limiter = *narrow.method("begin").limiter;
+  int waits_for_ended_calls = 0;
+  for (unsigned seed = 1; seed <= 20; ++seed) {
+    std::mt19937 random(seed);
+    for (int step = 0; step < 200; ++step) {
+      const auto action = random() % 5;
+      if (action < 2) call("narrow/begin", action == 0 ? 300ms : 0ms);
+      if (action == 2) node.executor.advance(400ms);
+      if (action == 3 && !calls.empty() && calls.back()->responses == 0) node.rpc.cancel(*calls.back());
+      if (action == 4 && !jobs.empty()) jobs.erase(jobs.begin());
+      node.executor.run_ready();
+      ASSERT_LE(jobs.size(), 2U) << "seed " << seed;
+      if (limiter.waiting() > 0 && node.stats.running() == limiter.waiting()) ++waits_for_ended_calls;
+    }
+    for (int round = 0; round < 5; ++round) {
+      jobs.clear();
+      node.executor.advance(2s);
+    }
+    ASSERT_EQ(limiter.running() + limiter.waiting(), 0U) << "seed " << seed;
+  }
+  EXPECT_GT(waits_for_ended_calls, 0);
+  EXPECT_EQ(narrow.generation().pins().sum(), 0);
+}
+
+TEST_F(ConcurrencyLimiterTest, calls_of_the_previous_version_count) {
+  call();
+  call();
+  FakeService<Narrow> next(node.registry, node.runner, node.log, "narrow");
+  const FakeCall& later = call();
+  EXPECT_EQ(next.object().running, 0);
+  node.executor.advance(1s);
+  node.executor.advance(1s);
+  EXPECT_EQ(later.response, "ok 1");
 }
 
 TEST_F(ConcurrencyLimiterTest, a_method_without_a_limit_has_no_limiter) {

@@ -132,7 +132,8 @@ void Generation::share_limiters(const Generation& before) {
   for (const auto& [name, entry] : methods_) {
     const MethodEntry* old = before.find(name);
     if (entry->limiter == nullptr || old == nullptr || old->limiter == nullptr) continue;
-    entry->limiter = old->limiter;
+    // Only before this generation serves: other loops read the pointer.
+    if (entry->limiter != old->limiter) entry->limiter = old->limiter;
     entry->limiter->set_limit(entry->max_concurrency);
   }
 }

@@ -42,10 +42,9 @@ struct MethodEntry {
   Role role = Role::operator_;
   bool stream = false;
   bool threadsafe = false;  ///< may run on the loop where the call arrives; others run on the home loop only
-  bool can_report_failure = false;  ///< has `failed_if`
-  std::shared_ptr<ConcurrencyLimiter>
-      limiter;                         ///< null without max_concurrency; shared by generations of one object
-  std::unique_ptr<MethodCache> cache;  ///< null: each call runs the method
+  bool can_report_failure = false;              ///< has `failed_if`
+  std::shared_ptr<ConcurrencyLimiter> limiter;  ///< null without max_concurrency; shared by generations
+  std::unique_ptr<MethodCache> cache;           ///< null: each call runs the method
 
   bool is_public = false, idempotent = false, broadcastable = false;
   std::int64_t cache_ttl_ns = 0, max_body = 0, max_concurrency = 0;
@@ -115,7 +114,7 @@ class Generation {
   [[nodiscard]] const std::vector<const MethodEntry*>& methods() const noexcept { return ordered_; }
   /// What the overrides in service.toml make less strict than the code, for warnings.
   [[nodiscard]] const std::vector<std::string>& loosened() const noexcept { return loosened_; }
-  /// Takes over the limiters of `before`, which has the same object: a limit applies to both together.
+  /// Takes over the limiters of `before`, and gives them its own limits, which then apply to both together.
   void share_limiters(const Generation& before);
   /// Makes methods with a cache_ttl use `results`. Call before the generation serves. Streams and admin
   /// methods are never cached.

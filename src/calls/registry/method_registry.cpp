@@ -16,6 +16,14 @@ Error with_hint(Error error, std::string hint) {
   return error;
 }
 
+/// During a reload, work of the old version may still run when the new one gets its first call.
+void continue_limits(const ServiceEntry& before, const ServiceEntry& next) {
+  const GenerationPtr& old = before.offered_generation();
+  if (old == nullptr) return;
+  if (next.own_generation != nullptr) next.own_generation->share_limiters(*old);
+  if (next.generation != nullptr) next.generation->share_limiters(*old);
+}
+
 }  // namespace
 
 std::string_view status_name(ServiceStatus status) noexcept {
@@ -41,6 +49,8 @@ MethodRegistry::MethodRegistry() : current_(std::make_shared<RegistrySnapshot>()
 
 void MethodRegistry::publish(ServiceEntry entry) {
   const std::string name = entry.name;
+  if (const auto current = snapshot(); current->services.contains(name))
+    continue_limits(*current->find(name), entry);
   replace(name, std::make_shared<const ServiceEntry>(std::move(entry)));
 }
 

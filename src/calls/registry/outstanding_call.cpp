@@ -7,8 +7,6 @@
 #include "model/rights.hpp"
 #include "registry/call_runner.hpp"
 #include "registry/home_loop_call.hpp"
-#include "registry/node_call.hpp"
-#include "registry/promotion.hpp"
 
 namespace p2p {
 namespace {
@@ -40,14 +38,6 @@ CallRequest make_request(CallRecord& record) {
   for (const CallRecord* at = &record; at != nullptr; at = at->parent)
     request.options.is_retry |= at->is_retry;
   return request;
-}
-
-void note_promoted_call(const CallRecord& record, const RemoteCallRequest& remote,
-                        const RemoteRouter& router) {
-  if (is_node_call(*record.pending) || remote.broadcast_options["explain"] == Value(true)) return;
-  const CallRequest& call = remote.call;
-  record.promotion->note_remote_call(record.context.caller, call.path, router.target_node_id(call.target),
-                                     router.required_role(call.path));
 }
 
 }  // namespace
@@ -153,7 +143,6 @@ Result<void> OutstandingCalls::send_to_node(CallRecord& record) {
   remote.call.options.idempotent = call.options.idempotent;
   remote.call.options.wants_items = call.wants_items;
   if (call.broadcast_options != nullptr) remote.broadcast_options = *call.broadcast_options;
-  if (record.promotion != nullptr) note_promoted_call(record, remote, *router_);
   const std::int64_t timeout = call.options.timeout_ns;
   const std::int64_t limit = call.broadcast_options == nullptr ? remote_limit(remote.call.path)
                              : timeout > 0                     ? timeout

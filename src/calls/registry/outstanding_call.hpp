@@ -88,8 +88,6 @@ class RemoteRouter {
   [[nodiscard]] virtual std::string_view target_node_id(std::string_view target) const = 0;
   /// How long the method may take on the node that runs it; 0: unknown. Any thread.
   [[nodiscard]] virtual std::int64_t timeout_ns(const MethodPath& path) const = 0;
-  /// The highest role that any node requires for the method; none: unknown. Any thread.
-  [[nodiscard]] virtual std::optional<Role> required_role(const MethodPath& /*path*/) const { return {}; }
   /// The error for a method that this node does not have, with what is known of the others. Any thread.
   [[nodiscard]] virtual Error correct_missing_name(Error error, const MethodPath&) const { return error; }
   /// The call for `record`, ready to be sent.

@@ -341,7 +341,6 @@ Value HealthChecker::describe(std::string_view service) const {
   list("failing_methods", methods);
   list("overdue_timers", copy->overdue_timers);
   list("crashed_tasks", slot_of(*copy)->running->background().crashed_tasks);
-  list("promoted_methods", slot_of(*copy)->running->instance().promoted_methods());
   return health;
 }
 

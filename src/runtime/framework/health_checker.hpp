@@ -64,7 +64,7 @@ class HealthChecker {
   /// Why calls should avoid the service: it is unhealthy, or has not passed yet. Otherwise empty.
   [[nodiscard]] std::string announced_reason(std::string_view service) const;
   /// {"state", "reason", "since", "warming_up", "warning", "keeps_restarting", "failing_timers", "failing_methods",
-  /// "overdue_timers", "crashed_tasks", "promoted_methods"}; null when the service is not running.
+  /// "overdue_timers", "crashed_tasks"}; null when the service is not running.
   [[nodiscard]] Value describe(std::string_view service) const;
 
  private:

@@ -66,6 +66,7 @@ void HostInstance::use_host(std::unique_ptr<ServiceHost> host) {
 
 void HostInstance::configure_program(const ServiceSettings& settings) {
   if (program_ != nullptr) program_->configure(settings, hash_);
+  object_->initial_overrides = settings.methods;
 }
 
 void HostInstance::on_unexpected_exit(ExitHandler broken) {

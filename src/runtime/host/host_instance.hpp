@@ -52,9 +52,6 @@ class HostInstance final : public ServiceInstance {
   [[nodiscard]] const BackgroundReport* background() const override {
     return host_ ? &host_->background() : nullptr;
   }
-  [[nodiscard]] std::vector<std::string> promoted_methods() const override {
-    return host_ ? host_->promoted_methods() : std::vector<std::string>();
-  }
   [[nodiscard]] bool hands_over_at_stop() const override { return declared_.hand_over; }
   [[nodiscard]] bool has_config_changed() const override { return declared_.config_changed; }
   [[nodiscard]] bool has_loaded_code() const override {

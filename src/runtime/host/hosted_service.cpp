@@ -10,22 +10,29 @@
 namespace p2p {
 namespace {
 
-/// A C++ service calls its own methods inside its process, which must know the roles that service.toml has set for them.
-void add_overridden_roles(const Generation& generation, Value& params) {
-  Value roles;
-  for (const MethodEntry* method : generation.methods())
-    if (method->role != method->info->options.role) roles.set(method->name, role_name(method->role));
-  if (!roles.is_null()) params.set("roles", std::move(roles));
+/// A C++ service calls its own methods inside its process, which must know the options that service.toml has set
+/// for them.
+void add_overrides(const Generation& generation, Value& params) {
+  Value overrides;
+  for (const MethodEntry* method : generation.methods()) {
+    const MethodOptions& declared = method->info->options;
+    Value options;
+    if (method->role != declared.role) options.set("role", role_name(method->role));
+    if (method->max_concurrency != declared.max_concurrency)
+      options.set("max_concurrency", method->max_concurrency);
+    if (method->cache_ttl_ns != declared.cache_ttl_ns) options.set("cache_ttl_ns", method->cache_ttl_ns);
+    if (method->cache_scope != method->info->cache_scope) options.set("cache_scope", method->cache_scope);
+    if (!options.is_null()) overrides.set(method->name, std::move(options));
+  }
+  if (!overrides.is_null()) params.set("overrides", std::move(overrides));
 }
 
-/// Its process also has to know which methods are cached, and for whom.
-void add_overridden_caches(const Generation& generation, Value& params) {
-  Value caches;
-  for (const MethodEntry* method : generation.methods())
-    if (method->cache_ttl_ns != method->info->options.cache_ttl_ns ||
-        method->cache_scope != method->info->cache_scope)
-      caches.set(method->name, Value{{"ttl_ns", method->cache_ttl_ns}, {"scope", method->cache_scope}});
-  if (!caches.is_null()) params.set("caches", std::move(caches));
+/// The same for the calls of initialize() and of timers, which may precede the first `invoke`.
+Value overridden_limits(const MethodOverrides& settings) {
+  Value overrides = Value::object();
+  for (const auto& [method, options] : settings)
+    if (options.max_concurrency) overrides.set(method, Value{{"max_concurrency", *options.max_concurrency}});
+  return overrides;
 }
 
 Value invoke_params(ServiceHost& host, const std::string& method, Value arguments, const Context& context) {
@@ -44,12 +51,9 @@ Value invoke_params(ServiceHost& host, const std::string& method, Value argument
              fmt::format(FMT_COMPILE("00-{:016x}{:016x}-{:016x}-{:02x}"), context.trace[0], context.trace[1],
                          record == nullptr ? 0 : record->span, record == nullptr ? 1 : record->trace_flags));
   if (std::string state = context.tracestate(); !state.empty()) params.set("tracestate", std::move(state));
-  if (record != nullptr && record->method != nullptr && host.language() == "cpp") {
-    add_overridden_roles(*record->method->generation, params);
-    add_overridden_caches(*record->method->generation, params);
-    if (record->promotion != nullptr)
-      record->promotion->note_call_into_cpp_process(context.caller, *record->method);
-  }
+  if (record == nullptr || record->method == nullptr) return params;
+  if (record->method->limiter != nullptr) params.set("limited", true);
+  if (host.language() == "cpp") add_overrides(*record->method->generation, params);
   return params;
 }
 
@@ -121,6 +125,7 @@ Task<Value> HostedService::greet(Value more) {
                  {"config", config},
                  {"log_level", runtime().log_enabled(LogSeverity::debug) ? "debug" : "info"},
                  {"state", std::move(state_)}};
+  response.set("overrides", overridden_limits(initial_overrides));
   for (auto& [name, value] : more.make_object()) response.set(name, std::move(value));
   call.respond_to_hello(std::move(response));
   while (!call.is_done()) co_await call.next_event();

@@ -12,6 +12,7 @@
 #include <p2p/service.hpp>
 
 #include "host/declared_service.hpp"
+#include "registry/method_override.hpp"
 
 namespace p2p {
 
@@ -32,6 +33,7 @@ class HostedService : public BaseService {
   void take_over(Value state) override { state_ = std::move(state); }
 
   std::chrono::milliseconds stop_timeout{0};  ///< the time limit of cleanup()
+  MethodOverrides initial_overrides;          ///< of service.toml, when the service starts
 
  protected:
   [[nodiscard]] virtual Task<> initialize_process();

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include <fmt/format.h>
 #include <p2p/broadcast.hpp>
 
 #include "model/failure_rule.hpp"
@@ -108,7 +109,6 @@ NestedCall::NestedCall(CallRunner& home, detail::Runtime& runtime, CallCap* cap,
     const auto& record = *static_cast<const CallRecord*>(parent->owner);
     outer_.caller = cap == nullptr ? record.identity() : cap->identity_for(record.identity());
     outer_.continue_trace(record);
-    outer_.promotion = record.promotion;
     outer_.method = record.method;  // while a service restarts, its own calls are still accepted
     outer_.context = *parent;
     outer_.context.waiting = nullptr;
@@ -131,10 +131,9 @@ NestedCall::~NestedCall() {
 }
 
 void NestedCall::make_late(LateCall late) {
-  outer_.promotion = std::move(late.promotion);
+  if (!pending_.options.as_service && service_ != "_node") ended_method_ = std::move(late.method);
   outer_.caller = std::move(late.caller);
-  if (outer_.caller != nullptr)
-    outer_.context.caller = {outer_.caller->subject, outer_.caller->role, home_.node_id()};
+  outer_.context.caller = {outer_.caller->subject, outer_.caller->role, home_.node_id()};
   outer_.context.trace[0] = late.trace.trace[0];
   outer_.context.trace[1] = late.trace.trace[1];
   outer_.span = late.trace.span;
@@ -145,6 +144,17 @@ Result<void> NestedCall::check_cap() const {
   if (cap_ == nullptr) return {};
   return cap_->admit({service_, method_}, outer_.caller != nullptr ? outer_.caller : cap_->own_identity(),
                      {outer_.context.trace[0], outer_.context.trace[1]});
+}
+
+/// Whoever refuses a late call, such as another node, does not know that it is one.
+void NestedCall::explain_refusal() {
+  if (ended_method_.empty() || !pending_.error || pending_.error->code() != Errc::forbidden) return;
+  pending_.error =
+      Error(Errc::forbidden,
+            fmt::format(
+                "{}; {} has ended, so its work has at most the rights of both its caller and the service; {}",
+                pending_.error->message(), ended_method_, late_call_advice),
+            pending_.error->detail());
 }
 
 void NestedCall::start() {
@@ -200,6 +210,7 @@ void NestedCall::on_complete(detail::Completion* completion) noexcept {
     return ended(fail(Errc::too_large,
                       "an item of the stream is over 16 MiB, the limit for a service's process; make the "
                       "method send smaller items"));
+  self.explain_refusal();
   const bool failed = self.pending_.error.has_value();
   Result<Value> result =
       failed ? Result<Value>(fail(*std::move(self.pending_.error)))

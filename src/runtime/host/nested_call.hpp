@@ -59,6 +59,7 @@ class NestedCall final : private detail::Completion {
   struct CallAwaiter;
   struct ItemAwaiter;
   [[nodiscard]] Result<void> check_cap() const;
+  void explain_refusal();
   [[nodiscard]] Task<> run_call();
   [[nodiscard]] Task<> run_stream();
   [[nodiscard]] bool can_continue() const {
@@ -71,8 +72,9 @@ class NestedCall final : private detail::Completion {
   const CallCap* cap_;
   const Context* parent_;
   const std::string service_, method_, target_;
-  Value broadcast_options_;  // options of a broadcast
-  CallRecord outer_;         // acts as the calling call: identity, trace, what it waits for
+  Value broadcast_options_;   // options of a broadcast
+  std::string ended_method_;  // of a late call
+  CallRecord outer_;          // acts as the calling call: identity, trace, what it waits for
   detail::PendingCall pending_;
   Task<> task_;
   Items items_;

@@ -176,9 +176,9 @@ void ServiceHost::on_hello(std::int64_t id, const Value& params) {
   service_ = declared->name;
   if (launch_.is_isolated)
     cap_ = std::make_unique<CallCap>(service_, home_.node_id(), launch_.role, launch_.audit);
-  LateCalls::Service service{service_, {}, launch_.role, launch_.promotes_late_calls};
+  LateCalls::Service service{service_, {}, launch_.role};
   for (const MethodInfo& method : declared->methods) service.methods.insert(method.name);
-  late_calls_ = std::make_unique<LateCalls>(std::move(service), home_.revocations(), launch_.audit, log_);
+  late_calls_ = std::make_unique<LateCalls>(std::move(service), home_.revocations());
   has_timers_ = params["timers"] == Value(true);
   hello_id_ = id;
   loop_.post(
@@ -241,6 +241,7 @@ std::int64_t ServiceHost::respond_to_hello(HostCall& call, Value response) {
   calls_.emplace(start_call_id, &call);
   for (const auto& [name, value] : launch_.node.as_object()) response.set(name, value);
   if (const auto own = own_data_dir()) response.set("data_dir", *own);
+  response.set("threads", launch_.limits.threads).set("stream_threads", launch_.limits.stream_threads);
   if (hello_id_)
     send_hello_response(std::move(response));
   else
@@ -311,9 +312,11 @@ void ServiceHost::abandon_call(std::int64_t id, bool late) {
   const auto call = calls_.find(id);
   if (call == calls_.end()) return;
   if (id == start_call_id && late) report_failed_start({Errc::timeout, "it did not start in time"});
-  cancel_nested_calls(call->second->context());
+  const Context& context = call->second->context();
+  cancel_nested_calls(context);
   calls_.erase(call);
   if (!end_reason_.empty() || id < 0) return;
+  lingering_.note_cancellation(id, context, loop_.clock().coarse_now());
   abandoned_calls_.emplace(id, loop_.clock().coarse_now());
   channel_->send_notification("$/cancel", Value{{"id", id}, {"reason", late ? "deadline" : "caller"}});
 }
@@ -329,8 +332,10 @@ void ServiceHost::on_response(std::int64_t id, Result<Value> result) {
     if (result) background_ = BackgroundReport::read(*result);
   }
   if (id == hold_id_) hold_id_ = 0;
-  if (abandoned_calls_.erase(id) > 0 && result && late_calls_ != nullptr)
-    late_calls_->note_discarded_result(id);
+  if (abandoned_calls_.erase(id) > 0) {
+    lingering_.note_response(id);
+    if (result && late_calls_ != nullptr) late_calls_->note_discarded_result(id);
+  }
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   HostCall* call = found->second;
@@ -422,25 +427,19 @@ Result<LateCall> ServiceHost::admit_late_call(const Value& params) {
   const Value& id = params["after"]["id"];
   const bool is_being_cancelled = id.kind() == Value::Kind::integer && abandoned_calls_.contains(id.as_int());
   if (params["after"].is_null() || is_being_cancelled)
-    return fail(Errc::cancelled,
-                "the call was not run, because the method that made it had already ended, timed out or been "
-                "cancelled; use spawn or "
-                "as_service for work that must continue");
+    return fail(
+        Errc::cancelled,
+        fmt::format("the call was not run, because the method that made it had already ended, timed out "
+                    "or been cancelled; {}",
+                    late_call_advice));
   return late_calls_->admit(params["after"]);
 }
 
-/// A call whose role was raised by promotion passes its original caller on, or a second promotion would hide them.
 std::int64_t ServiceHost::ticket_for(const Context& context) {
   const auto* const record = static_cast<const CallRecord*>(context.owner);
   if (record == nullptr || late_calls_ == nullptr) return 0;
-  const bool is_raised =
-      record->promotion != nullptr && record->promotion->caller->role < context.caller.role;
-  const CallerPtr caller = is_raised ? record->promotion->caller : record->identity();
+  const CallerPtr caller = record->identity();
   return caller == nullptr ? 0 : late_calls_->ticket_for(caller);
-}
-
-std::vector<std::string> ServiceHost::promoted_methods() const {
-  return late_calls_ == nullptr ? std::vector<std::string>() : late_calls_->promoted_methods();
 }
 
 /// The call is destroyed later, from the loop, because this runs inside its callback.
@@ -480,6 +479,9 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
   if (method == "log") return write_log(params);
   if (method == "metric") return update_metrics(params);
   if (method == "invalidate") return invalidate(params);
+  if (method == "$/ended") return lingering_.note_end(id);
+  if (method == "$/continues")
+    return lingering_.note_continuation(id, running_call(number), loop_.clock().coarse_now());
   if (method == "ready") return hello_response_sent_ ? on_response(start_call_id, std::move(params)) : void();
   if (method == "failed" && launch_.program) return on_program_failed(params);
   if (on_runner_notification) on_runner_notification(method, params);
@@ -648,6 +650,12 @@ void ServiceHost::tick() {
   const Instant now = loop_.clock().now();
   timer_ = loop_.post_at(now + check_interval, [this] { tick(); });
   stop_overdue_calls(now);
+  for (const std::string& method : lingering_.take_overdue(now - abandoned_call_timeout))
+    log_.warn(
+        name(),
+        "{}: work of a call that ended {} s ago is still running, and counts against max_concurrency; if "
+        "it hangs, restart the service",
+        method, abandoned_call_timeout.count());
   if (process_ != nullptr) process_->check_limits();
   if (process_ != nullptr && launch_.watch)
     launch_.watch->note_sample(this, launch_.folder, process_->sample());
@@ -718,6 +726,7 @@ void ServiceHost::finish(std::string why) {
   for (const std::int64_t id : nested_ids)
     if (const auto call = nested_.find(id); call != nested_.end()) call->second->stop(Stop::cancelled);
   fail_calls(end_reason_);
+  lingering_.clear();
   if (const auto end = calls_.find(exit_call_id); end != calls_.end()) {
     HostCall* call = end->second;
     calls_.erase(end);

@@ -30,6 +30,7 @@
 #include "host/host_channel.hpp"
 #include "host/host_process.hpp"
 #include "host/leftover_processes.hpp"
+#include "host/lingering_work.hpp"
 #include "host/nested_call.hpp"
 #include "net/sockets/one_shot_unix_listener.hpp"
 
@@ -62,11 +63,10 @@ struct HostLaunch {
   std::string socket;             ///< path of the Unix socket to which it connects
   std::vector<std::string> environment;
   std::string token;
-  Role role = Role::operator_;      ///< of the service's own identity
-  bool is_isolated = false;         ///< see call_cap.hpp
-  bool promotes_late_calls = true;  ///< see late_calls.hpp
+  Role role = Role::operator_;  ///< of the service's own identity
+  bool is_isolated = false;     ///< see call_cap.hpp
   bool is_stateful = false;
-  CallAudit* audit = nullptr;  ///< for refused and promoted calls
+  CallAudit* audit = nullptr;  ///< for refused calls
   LeftoverProcesses* leftovers = nullptr;
   ProgramPorts* ports = nullptr;
   std::optional<ProgramStart> adopted{};  ///< the program has survived the previous node
@@ -119,8 +119,6 @@ class ServiceHost final : private HostListener {
   [[nodiscard]] bool is_finishing_timers() const noexcept { return hold_id_ != 0 && !has_ended(); }
   /// As of its last response to `ping`.
   [[nodiscard]] const BackgroundReport& background() const noexcept { return background_; }
-  /// As in LateCalls.
-  [[nodiscard]] std::vector<std::string> promoted_methods() const;
   /// The `ticket` of an `invoke` with this context.
   [[nodiscard]] std::int64_t ticket_for(const Context& context);
   /// The language as reported in `hello`: "python 3.11.2".
@@ -213,6 +211,7 @@ class ServiceHost final : private HostListener {
   std::unordered_map<std::int64_t, HostCall*> calls_;
   std::unordered_map<std::int64_t, Instant> abandoned_calls_;  // cancelled calls without a response
   std::unordered_map<std::int64_t, std::unique_ptr<NestedCall>> nested_;
+  LingeringWork lingering_;
   Instant pinged_at_{};
   std::int64_t ping_id_ = 0;
   std::optional<std::int64_t> check_id_;  // of the last health check

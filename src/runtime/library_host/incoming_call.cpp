@@ -18,7 +18,9 @@ void IncomingCall::start(const MethodEntry& method, CallRequest request) {
   caller_ = request.caller;
   CallRecord* record =
       runner_.start_uncached(method, std::move(request), *this);  // without a cache: the node has its own
-  if (!has_ended_) record_ = record;
+  if (has_ended_) return;
+  record_ = record;
+  slot_ = ConcurrencySlot::of(record->context);
 }
 
 void IncomingCall::cancel(Errc why) {
@@ -41,8 +43,19 @@ void IncomingCall::call_ended(Result<Value> result) {
     result = fail(Errc::too_large,
                   "an item of the stream is over 16 MiB, the limit for a service's process; make the method "
                   "send smaller items");
+  report_remaining_work();
   channel_.send_response(id_, wants_items && result ? Result<Value>(Value()) : result);
   std::exchange(done_, {})(id_);
+}
+
+/// A cancelled method may not have ended yet, and its job of `run_blocking` cannot be stopped.
+void IncomingCall::report_remaining_work() {
+  const std::shared_ptr<ConcurrencySlot> slot = slot_.lock();
+  if (slot == nullptr) return;
+  channel_.send_notification("$/continues", Value{{"id", id_}});
+  slot->on_free = [&channel = channel_, id = id_] {
+    channel.send_notification("$/ended", Value{{"id", id}});
+  };
 }
 
 /// Takes all available items. At the end of the stream, take_item calls call_ended.

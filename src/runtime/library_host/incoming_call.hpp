@@ -10,6 +10,7 @@
 
 #include "host/host_channel.hpp"
 #include "registry/call_runner.hpp"
+#include "registry/concurrency_slot.hpp"
 
 namespace p2p {
 
@@ -34,12 +35,14 @@ class IncomingCall final : public CallReceiver, private detail::ProgressListener
   void items_ready() override;
   void progressed(double value, std::string_view text) override;
   void send_items();
+  void report_remaining_work();
 
   const std::int64_t id_;
   HostChannel& channel_;
   CallRunner& runner_;
   Done done_;
   CallRecord* record_ = nullptr;
+  std::weak_ptr<ConcurrencySlot> slot_;  // of a method with max_concurrency
   LogTrace trace_;
   CallerPtr caller_;
   Array items_;              // not sent yet

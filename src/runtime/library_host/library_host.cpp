@@ -32,6 +32,21 @@ CallerPtr caller_of(const Value& description) {
   return caller;
 }
 
+MethodOverrides read_overrides(const Value& given) {
+  MethodOverrides overrides;
+  if (!given.is_object()) return overrides;
+  for (const auto& [method, options] : given.as_object()) {
+    if (options["role"].is_string()) overrides[method].role = role_of(options["role"].as_string());
+    if (const Value& limit = options["max_concurrency"]; !limit.is_null())
+      overrides[method].max_concurrency = limit.as_int();
+    if (const Value& ttl = options["cache_ttl_ns"]; !ttl.is_null())
+      overrides[method].cache_ttl_ns = ttl.as_int();
+    if (const Value& scope = options["cache_scope"]; scope.is_string())
+      overrides[method].cache_scope = scope.as_string();
+  }
+  return overrides;
+}
+
 }  // namespace
 
 struct LibraryHost::Parts {
@@ -75,16 +90,9 @@ struct LibraryHost::Parts {
     methods.publish(std::move(entry));
   }
 
-  /// `roles` and `caches`: the members of `invoke`.
-  void use_overrides(const Value& roles, const Value& caches) {
-    MethodOverrides overrides;
-    if (roles.is_object())
-      for (const auto& [method, role] : roles.as_object()) overrides[method].role = role_of(role.as_string());
-    if (caches.is_object())
-      for (const auto& [method, cache] : caches.as_object()) {
-        overrides[method].cache_ttl_ns = cache["ttl_ns"].as_int();
-        overrides[method].cache_scope = cache["scope"].as_string();
-      }
+  /// `given`: the member `overrides` of `invoke`.
+  void use_overrides(const Value& given) {
+    MethodOverrides overrides = read_overrides(given);
     if (overrides == live->settings().methods) return;
     ServiceSettings settings = live->settings();
     settings.methods = std::move(overrides);
@@ -138,12 +146,12 @@ int LibraryHost::run(const std::string& library, const std::string& folder, cons
   return exit_code_;
 }
 
-/// Timeouts and concurrency limits are cleared here, because the node enforces them.
+/// Timeouts are cleared here, because the node enforces them. Limits of concurrency stay, because the node does not see
+/// the service's calls of its own methods.
 Value LibraryHost::hello_params(const std::string& token) {
   Value service = declaration_document(instance_->object());
   service.set("config_changed", instance_->has_config_changed());
-  for (MethodInfo& method : instance_->object().declared_methods())
-    method.options.timeout_ns = method.options.max_concurrency = 0;
+  for (MethodInfo& method : instance_->object().declared_methods()) method.options.timeout_ns = 0;
   return Value{{"protocol", 1},     {"token", token}, {"pid", ::getpid()},
                {"language", "cpp"}, {"timers", true}, {"service", std::move(service)}};
 }
@@ -165,6 +173,7 @@ void LibraryHost::start_service(const Value& hello_response) {
   });
   ServiceSettings settings;
   settings.start = settings.stop = no_timeout;
+  settings.methods = read_overrides(hello_response["overrides"]);
   settings.config = hello_response["config"].is_object() ? hello_response["config"] : Value::object();
   const auto number = static_cast<std::uint64_t>(hello_response["generation"].get<std::int64_t>(1));
   parts_->live.emplace(parts_->dependencies, std::move(instance_), number, std::move(settings),
@@ -228,7 +237,7 @@ void LibraryHost::on_notification(std::string_view method, Value params, std::si
 void LibraryHost::on_closed(const std::string&, bool) { ::_exit(0); }  // the node has disconnected
 
 void LibraryHost::invoke(std::int64_t id, Value params) {
-  parts_->use_overrides(params["roles"], params["caches"]);
+  parts_->use_overrides(params["overrides"]);
   const std::string name = text_in(params, "method");
   const MethodEntry* method = parts_->live->generation()->find(name);
   if (method == nullptr)

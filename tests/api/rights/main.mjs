@@ -23,8 +23,7 @@ export default class Run extends BaseService {
   }
 
   async follow({ plan }, call) {
-    const seen = { user: call.caller.user, role: call.caller.role };
-    this.seen[plan.id] = seen;
+    this.seen[plan.id] = { user: call.caller.user, role: call.caller.role };
     let end;
     const ended = new Promise((resolve) => {
       end = resolve;
@@ -34,7 +33,6 @@ export default class Run extends BaseService {
       await Promise.all(started.filter((_, index) => !plan.steps[index].late));
       if (plan.end === 'hang' && !call.cancelled) await once(call.signal, 'abort');
       if (plan.end === 'fail') throw new RpcError(Errc.conflict, 'planned');
-      seen.returned = !call.cancelled;
     } finally {
       end();
     }

@@ -8,7 +8,7 @@ from service_framework import BaseService, RpcError, context, service_method
 class Run(BaseService):
     async def initialize(self):
         self.seen, self.pending, self.worker = {}, set(), None
-        self.queue = asyncio.Queue()
+        self.queue, self.errors = asyncio.Queue(), {}
 
     @service_method(public=True, role="viewer")
     async def viewer(self, plan: dict):
@@ -24,10 +24,10 @@ class Run(BaseService):
 
     @service_method(public=True)
     async def report(self):
-        return {"seen": self.seen, "busy": sum(not work.done() for work in self.pending)}
+        return {"seen": self.seen, "errors": self.errors, "busy": sum(not work.done() for work in self.pending)}
 
     async def follow(self, plan):
-        self.seen[plan["id"]] = seen = {"user": context().caller.user, "role": context().caller.role}
+        self.seen[plan["id"]] = {"user": context().caller.user, "role": context().caller.role}
         ended = asyncio.Event()
         try:
             started = [(step, self.start(step, ended)) for step in plan["steps"]]
@@ -37,7 +37,6 @@ class Run(BaseService):
                 await asyncio.Event().wait()
             if plan["end"] == "fail":
                 raise RpcError(-32008, "planned")
-            seen["returned"] = True
         finally:
             ended.set()
 
@@ -52,7 +51,11 @@ class Run(BaseService):
             if step["late"]:
                 await ended.wait()
             await asyncio.sleep(step["pause_ms"] / 1000)
-            await (self.in_turn(call) if how == "queue" else call())
+            try:
+                await (self.in_turn(call) if how == "queue" else call())
+            except RpcError as error:
+                self.errors[step["id"]] = error.message
+                raise
 
         return self.spawn(run()) if how == "spawn" else asyncio.create_task(run())
 
