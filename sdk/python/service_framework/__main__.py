@@ -17,6 +17,7 @@ import signal
 import sys
 from typing import Any, Coroutine, cast
 
+from . import standard_library
 from .base_service import BaseService
 from .context_executor import ContextExecutor
 from .failure import failure
@@ -34,6 +35,7 @@ def serve(folder: str, path: str) -> int:
     cast(io.TextIOWrapper, sys.stdout).reconfigure(line_buffering=True)
     if "PYTHONBREAKPOINT" not in os.environ and os.path.samestat(os.fstat(0), os.stat(os.devnull)):
         sys.breakpointhook = refuse_breakpoint
+    standard_library.adapt()
     log = LogHandler()
     log.install()
     host = Host(folder, log)

@@ -5,9 +5,11 @@ That module returns None for everything but plain, valid data. So values and err
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import json
 import re
+import sys
 from typing import Any, Callable
 
 from .sendable import MOST_LEVELS, checked
@@ -19,11 +21,12 @@ dumps = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", "
 
 _encode: Callable[[Any, int], bytes | None]
 _decode: Callable[[bytes], Any]
-try:
-    _native = importlib.import_module("_p2p_codec")
-    _encode, _decode = _native.encode, _native.decode
-except ImportError:
-    _encode, _decode = lambda value, levels: None, lambda text: None
+_encode, _decode = lambda value, levels: None, lambda text: None
+# A free-threaded Python finds the module too, but has another layout of objects, and would crash.
+if "t" not in getattr(sys, "abiflags", ""):
+    with contextlib.suppress(ImportError):
+        _native = importlib.import_module("_p2p_codec")
+        _encode, _decode = _native.encode, _native.decode
 
 
 def encode(value: Any, what: str) -> bytes:

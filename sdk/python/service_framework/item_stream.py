@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import contextvars
 import time
-from typing import Any, AsyncGenerator, Generator
+from typing import Any, AsyncGenerator, Callable, Generator
 
 from .codec import to_send
 from .node import ITEMS, Node
-from .threads import Threads
+from .stream_threads import StreamThreads
 
-TURN = 0.005  # seconds after which a generator leaves its thread to others, as soon as it yields
+Items = Generator[Any, None, None]
+TURN = 0.005  # seconds after which a generator pauses at its next item, in case it is cancelled or the connection is full
 
 
 class ItemStream:
@@ -23,6 +25,7 @@ class ItemStream:
         self._loop = asyncio.get_running_loop()
         self._made: collections.deque[Any] = collections.deque()  # by a thread, not sent yet
         self._woken = False
+        self._items: Items | None = None  # a plain generator, from its start until it is closed
 
     def grant(self, items: int) -> None:
         self._room += items
@@ -47,23 +50,40 @@ class ItemStream:
         finally:
             await items.aclose()  # now, not at the next garbage collection
 
-    async def send_from_thread(self, items: Generator[Any, None, None], threads: Threads) -> None:
+    async def send_from_thread(self, start: Callable[[], Items], threads: StreamThreads) -> None:
         """Runs a plain generator in a thread, because it may block. Each item is sent at once, while the generator
-        continues with the next one; without room for more it leaves the thread."""
+        continues with the next one. All of its code runs in one thread and one context, including its decorators."""
+        thread, context = await threads.take(), contextvars.copy_context()
+        is_clean = False
         try:
-            more = True
-            while more:
-                more = await threads.run(self._make, items, self._room + 1)  # one ahead, to notice the end
-                while self._made:
-                    await self._wait_for_room()
-                    self._send_made()
+            try:
+                more = True
+                while more:
+                    more = await thread.run(context.run, self._make, start, self._room + 1)  # one ahead, to notice the end
+                    while self._made:
+                        await self._wait_for_room()
+                        self._send_made()
+            finally:
+                if self._items is not None:
+                    closing = thread.run(context.run, self._close)
+                    closing.is_cancellable = False
+                    await closing
+                is_clean = True
         finally:
-            await threads.run(items.close)
+            threads.give_back(thread, is_clean=is_clean)
 
-    def _make(self, items: Generator[Any, None, None], most: int) -> bool:
-        """Runs in a thread. Returns False at the generator's end."""
+    def _close(self) -> None:
+        """Runs in the thread."""
+        items, self._items = self._items, None
+        if items is not None:
+            items.close()
+
+    def _make(self, start: Callable[[], Items], most: int) -> bool:
+        """Runs in the thread. Returns False at the generator's end."""
+        if self._items is None:
+            self._items = start()
         until = time.monotonic() + TURN
-        for item in items:
+        for item in self._items:
             self._made.append(to_send(item, "item"))
             if not self._woken:  # one wake-up for all items that are made until it comes
                 self._woken = True

@@ -42,7 +42,7 @@ class OutgoingCall(collections.abc.Coroutine[Any, Any, Any]):
             self._params.pop("after", None)
 
     def send(self, value: Any) -> Any:
-        # A task may start it after its method has ended. It was made for that method's caller, so it is not promoted.
+        # A task may start it after its method has ended. It was made for that method's caller, like the call of a bound proxy.
         made_in, self._made_in = self._made_in, None
         if made_in is not None and made_in.parent is None and "after" not in self._params:
             self._params.pop("parent", None)

@@ -15,6 +15,7 @@ import traceback
 from typing import Any
 
 from .call_context import Context, current
+from .counted_work import CountedWork
 from .eager_task import start_eagerly
 from .facts import Facts
 from .failure import rpc_error
@@ -23,6 +24,7 @@ from .method import Method
 from .nearest import did_you_mean
 from .node import Node, Params
 from .rpc_error import Errc, RpcError
+from .stream_threads import StreamThreads
 from .threads import Threads
 
 LARGE = 64 * 1024  # bytes of a result, without what it refers to
@@ -50,9 +52,11 @@ class Call:
 
 
 class Serving:
-    def __init__(self, node: Node, threads: Threads, methods: dict[str, Method], facts: Facts) -> None:
+    def __init__(self, node: Node, threads: Threads, stream_threads: StreamThreads, methods: dict[str, Method],
+                 facts: Facts) -> None:
         self._node = node
         self._threads = threads
+        self._stream_threads = stream_threads
         self._methods = methods
         self._facts = facts
         self._calls = self._errors = 0
@@ -64,13 +68,15 @@ class Serving:
 
     def _begin(self, id: int, params: Params) -> None:
         call = Call(id, params)
+        if "limited" in params:
+            call.context._work = CountedWork(lambda notification: self._node.notify(notification, {"id": id}))
         current.set(call.context)
         try:
             method = self._method(params["method"])
             call.work = self._start(id, call, method, method.parameters.read(params.get("args") or {}))
         except Exception as error:
             self._count(failed=True)
-            call.context._end(has_returned=False)
+            call.context._end()
             self._node.respond_error(id, rpc_error(error))
             return
         self._running[id] = call
@@ -89,10 +95,10 @@ class Serving:
     def _start(self, id: int, call: Call, method: Method, arguments: dict[str, Any]) -> asyncio.Future[Any]:
         if method.is_stream:
             call.items = ItemStream(self._node, id)
-            items = method.function(**arguments)
             if method.is_async:
-                return self._loop.create_task(call.items.send(items))
-            return self._loop.create_task(call.items.send_from_thread(items, self._threads))
+                return self._loop.create_task(call.items.send(method.function(**arguments)))
+            start = functools.partial(method.function, **arguments)
+            return self._loop.create_task(call.items.send_from_thread(start, self._stream_threads))
         if method.is_async:
             return start_eagerly(self._loop, self._run(id, call, method, arguments))
         return self._threads.run(self._run_in_thread, id, call, method, arguments)
@@ -118,10 +124,10 @@ class Serving:
     def _respond(self, id: int, call: Call, result: Any) -> None:
         if call.responded:  # by finish()
             return
+        call.context._end()
         try:
             self._node.respond(id, result)
             call.responded = True
-            call.context._end(has_returned=True)
             return
         except MemoryError:
             del result  # the error below waits for its turn, and must hold neither the result nor its copies
@@ -145,7 +151,7 @@ class Serving:
             self._count(failed=False)
         except BaseException as error:
             self._count(failed=True)
-            call.context._end(has_returned=False)
+            call.context._end()
             was_stopped = isinstance(error, asyncio.CancelledError) and call.stopped
             self._node.respond_error(id, was_stopped or rpc_error(error))
             traceback.clear_frames(error.__traceback__)  # frees now what the method held, not at some later collection
@@ -171,7 +177,11 @@ class Serving:
             call.stop(Errc.cancelled, "cancelled: the service is stopping")
         await self._wait(LAST_WORDS)
         for id in list(self._running):
-            self._running.pop(id).responded = True
+            call = self._running.pop(id)
+            call.responded = True
+            if call.context._work:
+                call.context._work.add(call.work)
+                call.context._work.end_method()
             self._node.respond_error(id, RpcError(Errc.cancelled, "the service stopped before the method finished"))
 
     async def _wait(self, seconds: float) -> None:

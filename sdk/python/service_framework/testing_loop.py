@@ -16,6 +16,8 @@ import sys
 import threading
 from typing import Any, Callable, Coroutine, TypeVar
 
+from . import standard_library
+from .stream_threads import StreamThreads
 from .testing_clock import Clock, real_time
 from .testing_outer_loop import has_sockets, loop_of_test, run_ready
 from .testing_work import RealWork
@@ -42,13 +44,6 @@ class _Selector(selectors.DefaultSelector):
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         events = super().select(0)
         return events if events or timeout == 0 else super().select(self.idle(timeout))
-
-
-class _EndOfPool(Exception):
-    """Stands in the queue of a thread pool in place of a job, and ends the thread that takes it."""
-
-    def cancelled(self) -> bool:
-        raise self
 
 
 class _Task(asyncio.Task[Any]):
@@ -82,7 +77,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self._moved = self._was_idle = real_time()
         self._steps: list[_Step] = []  # a server of the test may use the harness during a step; the last one goes first
         self._failed_tasks: list[asyncio.Task[Any]] = []
-        self._pool: Threads | None = None
+        self._pools: tuple[Threads | StreamThreads, ...] = ()
+        standard_library.adapt()
         self.set_exception_handler(lambda _, event: failed(event["message"], event.get("exception")))
         self._thread = threading.Thread(target=self._serve, name="service-loop", daemon=True)
         self._thread.start()
@@ -119,9 +115,8 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         for task in self._failed_tasks:
             if getattr(task, "_log_traceback"):
                 self._failed("a task failed and was never awaited", task.exception())
-        pool: Any = self._pool
-        for _ in range(pool._count if pool else 0):
-            pool._jobs.put((_EndOfPool(), None))
+        for pool in self._pools:
+            pool.close()
         if not self._thread.is_alive():
             self.close()
 
@@ -215,20 +210,11 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         self._work.jobs.append(job.done)
         return job
 
-    def watch_pool(self, pool: Threads) -> None:
-        """Waits for the jobs of `pool`, and lets end() stop its threads, which otherwise last as long as the process."""
-        run, work = pool.run, pool._work
-
-        def work_until_end(depth: int = 2) -> None:
-            if depth:  # freezegun shows the real time to code that is within five frames of the module threading
-                return work_until_end(depth - 1)
-            try:
-                work()
-            except _EndOfPool:
-                pass
-
-        vars(pool).update(run=lambda *args, **named: self._watch(run(*args, **named)), _work=work_until_end)
-        self._pool = pool
+    def watch_pools(self, *pools: Threads | StreamThreads) -> None:
+        """Waits for the jobs of `pools`, and lets end() stop their threads, which otherwise last as long as the process."""
+        self._pools = pools
+        for pool in pools:
+            pool.on_job = self._watch
 
     async def subprocess_exec(self, *args: Any, **named: Any) -> Any:
         return self._watch_process(await super().subprocess_exec(*args, **named))

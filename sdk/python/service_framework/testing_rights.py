@@ -9,6 +9,7 @@ from .node import Params
 from .rpc_error import Errc, RpcError
 
 ROLES = ("viewer", "operator", "admin")
+ADVICE = "await the call before the method ends, or use spawn or as_service for work of the service itself"
 
 nested_caller: ContextVar[Caller] = ContextVar("nested_caller")  # of the call that is being answered
 
@@ -18,9 +19,8 @@ def rank(role: str) -> int:
 
 
 class Rights:
-    def __init__(self, node_id: str, role: str, promotes: bool) -> None:
+    def __init__(self, node_id: str, role: str) -> None:
         self._own = Caller("", role, node_id)
-        self._promotes = promotes
         self._needed: dict[str, str] = {}
         self._callers: dict[int, Caller] = {}  # by the id of `invoke`
         self._running: set[int] = set()
@@ -45,12 +45,10 @@ class Rights:
         if parent in self._running:
             return self._callers[parent]
         if after is None:
-            raise RpcError(Errc.cancelled, "the call was not run, because the method that made it had already ended")
-        if after["returned"] and self._promotes:
-            return self._own
+            raise RpcError(Errc.cancelled, f"the call was not run, because the method that made it had already ended; {ADVICE}")
         caller = self._callers[after["id"]]
         role = min(caller.role, self._own.role, key=rank)
         method = f"{params['service']}.{params['method']}"
         if rank(role) < rank(self._needed.get(method, "")):
-            raise RpcError(Errc.forbidden, f"{method} needs role {self._needed[method]}, {caller.user} has {role}")
+            raise RpcError(Errc.forbidden, f"{method} needs role {self._needed[method]}, {caller.user} has {role}; {ADVICE}")
         return caller._replace(role=role)

@@ -13,8 +13,9 @@ import sys
 import types
 from typing import Any, Mapping
 
-from . import legacy, source
+from . import legacy, source, standard_library
 from .base_service import BaseService
+from .testing_limits import Limits
 from .testing_rights import Rights
 from .testing_vars import value_of_var
 
@@ -25,6 +26,7 @@ def load_service(folder: pathlib.Path) -> tuple[type[BaseService], bool]:
     """Returns the class `Run`, and whether the rules of legacy.py apply to it."""
     if not (folder / "main.py").is_file():
         raise FileNotFoundError(f"{folder} has no main.py; pass the folder of a service")
+    standard_library.adapt()
     _free_names_for(folder)
     sys.modules.update(_set_aside.get(folder, {}))
     _set_aside[folder] = {}  # marks it as a service, even after its folder is deleted
@@ -84,9 +86,25 @@ def table_in(folder: pathlib.Path, name: str) -> dict[str, Any]:
 
 
 def rights_in(folder: pathlib.Path, node_id: str) -> Rights:
-    """By `role` and `promote_late_calls` of service.toml. Every template sets one, so this works without a TOML library."""
+    """By `role` of service.toml. This works without a TOML library."""
     file = folder / "service.toml"
     text = file.read_text(encoding="utf-8-sig") if file.exists() else ""
     top_level = re.split(r"^[ \t]*\[", text, flags=re.M)[0]
     words = dict(re.findall(r"""^[ \t]*["']?(\w+)["']?[ \t]*=[ \t]*["']*(\w+)""", top_level, re.M))
-    return Rights(node_id, words.get("role", "operator"), words.get("promote_late_calls") != "false")
+    return Rights(node_id, words.get("role", "operator"))
+
+
+def limits_in(folder: pathlib.Path) -> Limits:
+    return Limits(_table_with(folder, "methods", "max_concurrency"))
+
+
+def threads_in(folder: pathlib.Path) -> dict[str, Any]:
+    """The members of the response to `hello` that set the numbers of threads."""
+    limits = _table_with(folder, "limits", "threads")
+    return {key: limits[key] for key in ("threads", "stream_threads") if key in limits}
+
+
+def _table_with(folder: pathlib.Path, name: str, word: str) -> dict[str, Any]:
+    """Needs a TOML library only if the file has that word."""
+    file = folder / "service.toml"
+    return table_in(folder, name) if file.exists() and word in file.read_text(encoding="utf-8-sig") else {}

@@ -85,12 +85,12 @@ class Proxy(HostCase):
     def test_a_spawned_task_calls_with_the_identity_of_the_service(self):
         self.asks("own", parent=None)
 
-    def test_a_task_that_outlives_its_call_calls_with_the_identity_of_the_service(self):
+    def test_a_task_that_outlives_its_call_still_names_that_call(self):
         id = self.node.ask("invoke", method="leave_behind", args={})
         self.assertIsNone(self.node.answer_of(id))
         self.node.send(id=self.node.expect("call")["id"], result=None)
         call = self.node.expect("call")
-        self.assertNotIn("parent", call["params"])
+        self.assertEqual([call["params"]["parent"], call["params"]["after"]["id"]], [id, id])
 
     def test_an_error_is_raised_and_returned_unchanged(self):
         error = {"code": -32011, "message": "system restarts", "data": {"retry_after": 1}}

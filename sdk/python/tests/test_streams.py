@@ -95,7 +95,7 @@ class Streams(HostCase):
     def test_a_plain_generator_runs_in_a_thread(self):
         id = self.begin("threads", times=2)
         self.assertIsNone(self.node.answer_of(id))
-        self.assertEqual(self.items(id, 2), ["service-"] * 2)
+        self.assertEqual(self.items(id, 2), ["service-stream-"] * 2)
         id = self.begin("threads", times=100)
         self.items(id, 64)
         self.node.tell("$/cancel", id=id)
@@ -108,8 +108,8 @@ class Streams(HostCase):
         self.assertEqual(self.items(id, 1), [2])
         self.assertEqual(self.node.fails(id, Errc.method_failed).message, "ValueError: no more")
 
-    def test_a_plain_generator_stays_within_its_credit_and_leaves_the_threads_to_others(self):
-        ids = [self.begin("numbers", to=66) for _ in range(5)]  # one more than there are threads
+    def test_a_plain_generator_stays_within_its_credit(self):
+        ids = [self.begin("numbers", to=66) for _ in range(5)]
         for id in ids:
             for number in range(64):
                 self.assertEqual(self.items_of(id, 1), [number])

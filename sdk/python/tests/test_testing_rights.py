@@ -23,7 +23,7 @@ class Run(BaseService):
 
     async def later(self, proxy):
         await asyncio.sleep(60)
-        await asyncio.gather(proxy.stock.count(), proxy.desk.restart(), return_exceptions=True)
+        _, self.restart_error = await asyncio.gather(proxy.stock.count(), proxy.desk.restart(), return_exceptions=True)
 
     @service_method(role="viewer")
     async def ask(self, end: str, how: str):
@@ -44,12 +44,12 @@ OWN = "service:desk@test-node"
 
 
 class Rights(unittest.TestCase):
-    def test_only_promotion_and_as_service_give_late_work_the_services_identity(self):
-        strict = "\ufeffpromote_late_calls = false  # note\r\n[config]\r\n"
+    def test_only_as_service_gives_late_work_the_services_identity(self):
+        stored = "\ufeffpromote_late_calls = true  # note\r\n[config]\r\n"
         for settings, end, how, users in (
-                ("", "return", "", [OWN, OWN]), ("", "fail", "", ["eve"]), ("", "hang", "", ["eve"]),
-                (strict, "return", "", ["eve"]),
-                ("", "return", "for_call", ["eve"]), ("", "hang", "for_call", []), (strict, "hang", "as_service", [OWN, OWN])):
+                ("", "return", "", ["eve"]), ("", "fail", "", ["eve"]), ("", "hang", "", ["eve"]),
+                (stored, "return", "", ["eve"]),
+                ("", "return", "for_call", ["eve"]), ("", "hang", "for_call", []), (stored, "hang", "as_service", [OWN, OWN])):
             with self.subTest(settings=settings, end=end, how=how), tempfile.TemporaryDirectory() as folder:
                 pathlib.Path(folder, "main.py").write_text(SOURCE)
                 pathlib.Path(folder, "service.toml").write_bytes(settings.encode())
@@ -60,6 +60,8 @@ class Rights(unittest.TestCase):
                     desk.advance(100)
                     self.assertEqual([caller.user for caller in desk.callers], users)
                     self.assertEqual(desk.service.restarted_by, OWN if OWN in users else None)
+                    if OWN not in users:
+                        self.assertIn("spawn or as_service", desk.service.restart_error.message)
 
     def test_a_call_keeps_its_caller_through_an_executor_and_a_task_but_not_through_spawn(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -43,6 +43,16 @@ class Jobs(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(await self.threads.run(max, 1, 2), 2)
         self.free.set()
 
+    async def test_the_replacement_of_an_abandoned_job_ends_with_it(self):
+        threads, began = Threads(1), threading.Event()
+        abandoned = threads.run(lambda: (began.set(), self.free.wait()))
+        await asyncio.to_thread(began.wait)
+        abandoned.cancel()
+        await threads.run(int)
+        self.free.set()
+        await abandoned
+        self.assertEqual(len(set(await asyncio.gather(*(threads.run(threading.get_ident) for _ in range(200))))), 1)
+
     async def test_too_many_jobs_are_refused(self):
         await self.block_all()
         jobs = [self.threads.run(int) for _ in range(MOST_WAITING)]

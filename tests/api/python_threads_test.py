@@ -1,0 +1,83 @@
+"""The threads of a Python service on a real node.
+
+P2P_FREE_THREADED_PYTHON names a free-threaded Python, unless python3.14t is on the PATH.
+"""
+
+import os
+import shutil
+import unittest
+
+from testbed.local.node import Node
+
+FREE_THREADED = os.environ.get("P2P_FREE_THREADED_PYTHON") or shutil.which("python3.14t")
+BOOKS = """
+import asyncio, concurrent.futures, sqlite3, threading
+from service_framework import BaseService, context, service_method
+
+class Run(BaseService):
+    local = threading.local()
+    pool = concurrent.futures.ThreadPoolExecutor(1)
+
+    def connection(self):
+        # One for each thread, as in Django.
+        if not hasattr(self.local, "connection"):
+            self.local.connection = sqlite3.connect(self.data_dir / "books.db", isolation_level=None)
+        return self.local.connection
+
+    async def initialize(self):
+        self.connection().executescript("pragma journal_mode=wal; create table books(number)")
+
+    @service_method(public=True)
+    def add(self) -> None:
+        self.connection().execute("insert into books values (1)")
+
+    @service_method(public=True, stream=True)
+    def export(self):
+        self.connection().execute("begin")
+        yield from range(1000)
+        self.connection().execute("commit")
+
+    @service_method(public=True)
+    async def count(self) -> int:
+        return self.connection().execute("select count(*) from books").fetchone()[0]
+
+    @service_method(public=True)
+    async def meet(self, count: int) -> None:
+        barrier = threading.Barrier(count, timeout=10)
+        await asyncio.gather(*(self.run_blocking(barrier.wait) for _ in range(count)))
+
+    @service_method(public=True)
+    def user_in_own_pool(self) -> str:
+        return self.pool.submit(lambda: context().caller.user).result()
+"""
+
+
+class Threads(unittest.TestCase):
+    def check(self, settings):
+        node = Node(services={"books": {"main.py": BOOKS, "service.toml": settings + "limits.threads = 6\n"}})
+        self.addCleanup(node.close)
+        node.wait_call("books/count")
+        for _ in range(5):
+            self.assertEqual(node.call("books/export"), list(range(1000)))
+            for _ in range(4):
+                node.call("books/add")
+        self.assertEqual(node.call("books/count"), 20)
+        node.call("books/meet", {"count": 6})
+        self.assertEqual(node.call("books/user_in_own_pool"), "")
+
+    def test_the_transaction_of_a_generator_loses_no_writes_of_other_calls(self):
+        self.check("")
+
+    @unittest.skipUnless(FREE_THREADED, "needs a free-threaded Python")
+    def test_a_free_threaded_python_does_the_same(self):
+        self.check(f'python = "{FREE_THREADED}"\n')
+
+    def test_the_settings_are_refused_for_another_language(self):
+        node = Node(services={"js": {"main.js": "", "service.toml": 'nodejs = "node"\nlimits.stream_threads = 2\n'}})
+        self.addCleanup(node.close)
+        entry = node.wait_service("js", lambda entry: entry["status"] == "failed")
+        self.assertIn("apply only to Python", entry["reason"]["message"])
+
+
+if __name__ == "__main__":
+    unittest.main()
