@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Serving = void 0;
 // Serving: runs the methods that the node requests. Each request gets exactly one response; a cancelled one gets it at once.
+// The node counts a call against max_concurrency until its method's promise has settled.
 // A method that returns a plain value costs no promise.
 const clock_1 = require("./clock");
 const errors_1 = require("./errors");
@@ -17,6 +18,7 @@ class Serving {
     declaration;
     service;
     #running = new Map(); // without a response yet
+    #counted = new Set(); // those with a max_concurrency whose promise has not settled
     #changed;
     #unsettled = 0; // promises of methods, including cancelled ones
     constructor(peer, log, declaration, service) {
@@ -61,7 +63,6 @@ class Serving {
         if (!method)
             throw new errors_1.RpcError(errors_1.Errc.method_not_found, `no method ${name}`);
         method.validate?.(args);
-        call.trim = method.trim;
         const own = this.service[name]; // may be data of the same name
         const body = typeof own === 'function' ? own : this.declaration.kind.prototype[name];
         if (typeof body !== 'function')
@@ -74,17 +75,24 @@ class Serving {
     #await(call, result) {
         this.#running.set(call.id, call);
         this.#unsettled += 1;
+        if (call.is_limited)
+            this.#counted.add(call);
         result.then((value) => {
-            this.#unsettled -= 1;
+            this.#settle(call);
             this.#succeed(call, value);
         }, (error) => {
-            this.#unsettled -= 1;
+            this.#settle(call);
             this.#fail(call, error);
         });
     }
+    #settle(call) {
+        this.#unsettled -= 1;
+        if (call.is_limited && this.#counted.delete(call) && call.cancelled)
+            this.peer.notify('$/ended', { id: call.id });
+    }
     #succeed(call, result) {
         if (this.#end(call))
-            call.has_returned = this.peer.respond(call.id, result, call.trim);
+            this.peer.respond(call.id, result);
     }
     #fail(call, error) {
         if (error instanceof errors_1.RpcError && error.method && MISTAKES.includes(error.code))
@@ -104,6 +112,8 @@ class Serving {
         if (!call)
             return;
         const reason = new errors_1.RpcError(errors_1.Errc.cancelled, `cancelled: ${why}`);
+        if (this.#counted.has(call))
+            this.peer.notify('$/continues', { id });
         this.#fail(call, reason);
         call.cancel(reason);
     }

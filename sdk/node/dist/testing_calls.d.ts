@@ -1,7 +1,7 @@
 import { RpcError } from './errors';
 import type { Peer } from './peer';
 import type { SimulatedClock } from './testing_clock';
-import type { Rights } from './testing_rights';
+import { type Rights } from './testing_rights';
 import type { Caller, Untyped } from './types';
 type Handler = (args: Untyped) => unknown;
 export type Handlers = Record<string, Handler>;

@@ -8,6 +8,7 @@ const errors_1 = require("./errors");
 const failure_1 = require("./failure");
 const invocation_1 = require("./invocation");
 const testing_errors_1 = require("./testing_errors");
+const testing_rights_1 = require("./testing_rights");
 const values_1 = require("./values");
 /** Of a broadcast, as in src/mesh/fleet/fan_out.cpp. */
 const OUTCOMES = {
@@ -62,7 +63,7 @@ class Replacements {
         this.#running.set(id, call);
         try {
             if (parent?.cancelled)
-                throw (0, exports.cancelled)();
+                throw (0, testing_errors_1.node_error)('cancelled', `the call was not run, because its method was cancelled; ${testing_rights_1.LATE_CALL_ADVICE}`);
             peer.respond(id, await this.#result(call, request));
         }
         catch (error) {

@@ -1,5 +1,6 @@
 import { Scope } from './scope';
 import type { Caller, Role } from './types';
+export declare const LATE_CALL_ADVICE = "await the call before the method ends, or use spawn or as_service for work of the service itself";
 /** The members of a call that decide it. */
 export interface Origin {
     service: string;
@@ -8,13 +9,11 @@ export interface Origin {
     parent?: number;
     after?: {
         id: number;
-        returned: boolean;
     };
 }
 export declare class Rights {
     #private;
-    private readonly promotes;
-    constructor(node: string, role: Role, promotes: boolean);
+    constructor(node: string, role: Role);
     declare(service: string, methods: {
         name: string;
         role?: Role;

@@ -11,4 +11,5 @@ export declare class Settings {
     /** Whether a node would cache one result of the method for all callers. */
     shares_results(method: string, declared: MethodOptions | undefined): boolean;
     rights(node_id: string): Rights;
+    methods(): Table;
 }

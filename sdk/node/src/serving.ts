@@ -1,4 +1,5 @@
 // Serving: runs the methods that the node requests. Each request gets exactly one response; a cancelled one gets it at once.
+// The node counts a call against max_concurrency until its method's promise has settled.
 // A method that returns a plain value costs no promise.
 import { Condition } from './clock';
 import type { Declaration } from './declaration';
@@ -16,6 +17,7 @@ const MISTAKES: number[] = [Errc.invalid_params, Errc.method_not_found, Errc.met
 
 export class Serving {
   readonly #running = new Map<number, Invocation>(); // without a response yet
+  readonly #counted = new Set<Invocation>(); // those with a max_concurrency whose promise has not settled
   readonly #changed: Condition;
   #unsettled = 0; // promises of methods, including cancelled ones
 
@@ -71,20 +73,26 @@ export class Serving {
   #await(call: Invocation, result: Promise<unknown>): void {
     this.#running.set(call.id, call);
     this.#unsettled += 1;
+    if (call.is_limited) this.#counted.add(call);
     result.then(
       (value) => {
-        this.#unsettled -= 1;
+        this.#settle(call);
         this.#succeed(call, value);
       },
       (error) => {
-        this.#unsettled -= 1;
+        this.#settle(call);
         this.#fail(call, error);
       },
     );
   }
 
+  #settle(call: Invocation): void {
+    this.#unsettled -= 1;
+    if (call.is_limited && this.#counted.delete(call) && call.cancelled) this.peer.notify('$/ended', { id: call.id });
+  }
+
   #succeed(call: Invocation, result: unknown): void {
-    if (this.#end(call)) call.has_returned = this.peer.respond(call.id, result, call.trim);
+    if (this.#end(call)) this.peer.respond(call.id, result, call.trim);
   }
 
   #fail(call: Invocation, error: unknown): void {
@@ -104,6 +112,7 @@ export class Serving {
     const call = this.#running.get(id);
     if (!call) return;
     const reason = new RpcError(Errc.cancelled, `cancelled: ${why}`);
+    if (this.#counted.has(call)) this.peer.notify('$/continues', { id });
     this.#fail(call, reason);
     call.cancel(reason);
   }

@@ -5,7 +5,7 @@ import { Invocation } from './invocation';
 import type { Peer } from './peer';
 import type { SimulatedClock } from './testing_clock';
 import { named, node_error } from './testing_errors';
-import type { Origin, Rights } from './testing_rights';
+import { LATE_CALL_ADVICE, type Origin, type Rights } from './testing_rights';
 import type { Caller, Untyped } from './types';
 import { decode, encode } from './values';
 
@@ -96,7 +96,8 @@ export class Replacements {
     const leave_parent = parent?.on_cancel((reason) => call.cancel(reason));
     this.#running.set(id, call);
     try {
-      if (parent?.cancelled) throw cancelled();
+      if (parent?.cancelled)
+        throw node_error('cancelled', `the call was not run, because its method was cancelled; ${LATE_CALL_ADVICE}`);
       peer.respond(id, await this.#result(call, request));
     } catch (error) {
       peer.respond_error(id, error);

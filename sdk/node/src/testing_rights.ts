@@ -4,6 +4,8 @@ import { node_error } from './testing_errors';
 import type { Caller, Role } from './types';
 
 const ROLES = ['', 'viewer', 'operator', 'admin'];
+export const LATE_CALL_ADVICE =
+  'await the call before the method ends, or use spawn or as_service for work of the service itself';
 
 /** The members of a call that decide it. */
 export interface Origin {
@@ -11,7 +13,7 @@ export interface Origin {
   method: string;
   as_service?: boolean;
   parent?: number;
-  after?: { id: number; returned: boolean };
+  after?: { id: number };
 }
 
 export class Rights {
@@ -19,11 +21,7 @@ export class Rights {
   readonly #needed = new Map<string, Role>(); // by the service's own methods
   readonly #invoked = new Map<number, { caller: Caller; scope: Scope }>();
 
-  constructor(
-    node: string,
-    role: Role,
-    private readonly promotes: boolean,
-  ) {
+  constructor(node: string, role: Role) {
     this.#own = { user: '', role, node };
   }
 
@@ -44,12 +42,12 @@ export class Rights {
   /** Throws for a late call that a node would refuse. */
   caller_of({ service, method, as_service, parent, after }: Origin): Caller {
     const caller = this.#invoked.get(parent ?? after?.id ?? 0)?.caller;
-    if (!caller || as_service || service === '_node' || (after?.returned && this.promotes)) return this.#own;
+    if (!caller || as_service || service === '_node') return this.#own;
     if (!after) return caller;
     const role = ROLES.indexOf(caller.role) < ROLES.indexOf(this.#own.role) ? caller.role : this.#own.role;
     const needed = this.#needed.get(`${service}.${method}`) ?? '';
     if (ROLES.indexOf(role) < ROLES.indexOf(needed))
-      throw node_error('forbidden', `${service}.${method} needs role ${needed}, ${caller.user} has ${role}`);
+      throw node_error('forbidden', `${service}.${method} needs role ${needed}, ${caller.user} has ${role}; ${LATE_CALL_ADVICE}`);
     return { ...caller, role };
   }
 }

@@ -1,4 +1,4 @@
-// What the test kit takes from service.toml: `config`, `vars`, `events`, `methods`, `role` and `promote_late_calls`.
+// What the test kit takes from service.toml: `config`, `vars`, `events`, `methods` and `role`.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Rights } from './testing_rights';
@@ -42,7 +42,11 @@ export class Settings {
   }
 
   rights(node_id: string): Rights {
-    return new Rights(node_id, (this.#document.role ?? 'operator') as Role, this.#document.promote_late_calls !== false);
+    return new Rights(node_id, (this.#document.role ?? 'operator') as Role);
+  }
+
+  methods(): Table {
+    return this.#table('methods');
   }
 
   #table(name: string): Table {

@@ -33,7 +33,7 @@ class Desk extends BaseService {
 }
 
 for (const [end, how, users] of [
-  ['return', 'plain', [OWN, OWN]],
+  ['return', 'plain', ['eve']],
   ['fail', 'plain', ['eve']],
   ['unsendable', 'plain', ['eve']],
   ['hang', 'plain', []],
@@ -54,6 +54,20 @@ for (const [end, how, users] of [
     assert.equal(desk.service.restarted_by, users[1]);
   });
 }
+
+test('the refusal of a late call names spawn and as_service', async (t) => {
+  const desk = await new ServiceHarness(Desk, { replace: { 'stock.count': 1 } }).start();
+  t.after(() => desk.stop());
+  desk.call_as('eve', 'viewer');
+  for (const end of ['return', 'hang']) {
+    await desk.call('ask', { end, how: 'plain' }).catch(() => {});
+    await desk.call('finish');
+    assert.match((await desk.service.work)[1].reason.message, /spawn or as_service/);
+    desk.service.gate = new Promise((resolve) => {
+      desk.service.open = resolve;
+    });
+  }
+});
 
 test('the error of a call names its method, node and line, and keeps its message', async (t) => {
   const replace = { 'stock.count': new RpcError(Errc.conflict, 'sold out', { node_id: 'web-2' }) };
