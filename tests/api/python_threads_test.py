@@ -3,11 +3,13 @@
 P2P_FREE_THREADED_PYTHON names a free-threaded Python, unless python3.14t is on the PATH.
 """
 
+import concurrent.futures
 import os
 import shutil
 import unittest
 
 from testbed.local.node import Node
+from testbed.wire import until
 
 FREE_THREADED = os.environ.get("P2P_FREE_THREADED_PYTHON") or shutil.which("python3.14t")
 BOOKS = """
@@ -15,7 +17,7 @@ import asyncio, concurrent.futures, sqlite3, threading
 from service_framework import BaseService, context, service_method
 
 class Run(BaseService):
-    local = threading.local()
+    local, gate, followers = threading.local(), threading.Event(), []
     pool = concurrent.futures.ThreadPoolExecutor(1)
 
     def connection(self):
@@ -46,6 +48,17 @@ class Run(BaseService):
         barrier = threading.Barrier(count, timeout=10)
         await asyncio.gather(*(self.run_blocking(barrier.wait) for _ in range(count)))
 
+    @service_method(public=True, stream=True, timeout=120)
+    def follow(self):
+        self.followers.append(None)
+        yield self.gate.wait()
+
+    @service_method(public=True)
+    def open_gate_for(self, count: int) -> bool:
+        if len(self.followers) == count:
+            self.gate.set()
+        return self.gate.is_set()
+
     @service_method(public=True)
     def user_in_own_pool(self) -> str:
         return self.pool.submit(lambda: context().caller.user).result()
@@ -64,6 +77,15 @@ class Threads(unittest.TestCase):
         self.assertEqual(node.call("books/count"), 20)
         node.call("books/meet", {"count": 6})
         self.assertEqual(node.call("books/user_in_own_pool"), "")
+
+    def test_a_burst_of_streams_neither_fails_nor_holds_up_other_methods(self):
+        node = Node(services={"books": {"main.py": BOOKS, "service.toml": "limits.memory_mib = 128\n"}}, verbose=False)
+        self.addCleanup(node.close)
+        node.wait_call("books/count")
+        with concurrent.futures.ThreadPoolExecutor(200) as pool:
+            streams = [pool.submit(node.call, "books/follow", timeout=120) for _ in range(200)]
+            until(lambda: node.call("books/open_gate_for", {"count": 200}), "all streams run", 60)
+        self.assertEqual([stream.result() for stream in streams], [[True]] * 200)
 
     def test_the_transaction_of_a_generator_loses_no_writes_of_other_calls(self):
         self.check("")

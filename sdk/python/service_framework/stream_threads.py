@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 from typing import Callable
 
-from .threads import Job, Threads
+from .threads import FIRST_THREADS, START_PAUSE, Job, Threads
 
 STREAM_COUNT = 256
 MOST_IDLE = 4  # threads that are kept for later streams, with their connections
@@ -21,11 +21,17 @@ class StreamThreads:
     def __init__(self, count: int = STREAM_COUNT) -> None:
         self.on_job: Callable[[Job], object] | None = None  # as in Threads
         self._free = asyncio.Semaphore(count)
+        self._turn = asyncio.Lock()
+        self._lent = 0
         self._idle: list[Threads] = []
 
     async def take(self) -> Threads:
         """A pool of one thread. Waits while `count` of them are lent."""
-        await self._free.acquire()
+        async with self._turn:  # first come, first served
+            if self._lent >= FIRST_THREADS and not self._idle:
+                await asyncio.sleep(START_PAUSE)
+            await self._free.acquire()
+        self._lent += 1
         thread = self._idle.pop() if self._idle else Threads(1, name="service-stream", most_lost=0)
         thread.on_job = self.on_job
         return thread
@@ -36,6 +42,7 @@ class StreamThreads:
             self._idle.append(thread)
         else:
             thread.close()
+        self._lent -= 1
         self._free.release()
 
     def close(self) -> None:

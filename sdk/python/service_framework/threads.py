@@ -16,6 +16,10 @@ from .rpc_error import Errc, RpcError
 COUNT = 4
 MOST_LOST = 32  # cancelled jobs that are still running; with more of them the node ends the process
 MOST_WAITING = 256
+# Each thread reserves 8 MiB for its stack, and the node lets a process reserve only 1 GiB more per second
+# (src/runtime/host/group_usage.hpp). Beyond that, any allocation fails. So all threads but the first ones start slowly.
+FIRST_THREADS = 32
+START_PAUSE = 0.03  # seconds
 
 
 class Job(asyncio.Future[Any]):
@@ -54,6 +58,7 @@ class Threads:
         self._names = (f"{name}-{number}" for number in itertools.count(1))
         self._wanted, self._most_lost = count, most_lost
         self._count = self._lost = 0
+        self._is_pausing = False
 
     def run(self, function: Callable[..., Any], /, *args: Any, **named: Any) -> Job:
         """Runs `function` in a thread, with the caller's `context()`. Raises RpcError when too many jobs wait."""
@@ -92,10 +97,19 @@ class Threads:
             self._jobs.put(None)
 
     def _begin(self) -> None:
-        if self._count < self._wanted + self._lost:
-            with contextlib.suppress(RuntimeError):  # at a limit of the system, the existing threads do the work
-                threading.Thread(target=self._work, name=next(self._names), daemon=True).start()
-                self._count += 1
+        if self._count >= self._wanted + self._lost or self._is_pausing:
+            return
+        with contextlib.suppress(RuntimeError):  # at a limit of the system, the existing threads do the work
+            threading.Thread(target=self._work, name=next(self._names), daemon=True).start()
+            self._count += 1
+        if self._count >= FIRST_THREADS:
+            self._is_pausing = True
+            self._loop.call_later(START_PAUSE, self._end_pause)
+
+    def _end_pause(self) -> None:
+        self._is_pausing = False
+        if self._jobs.qsize():
+            self._begin()
 
     def _work(self, depth: int = 3) -> None:
         if depth:  # in a test, freezegun shows the real time to code that is within five frames of the module threading
