@@ -21,7 +21,8 @@ SERVICE_SETTINGS = {"interchangeable": (1, 3), "exclusive": (1, 3), "vars": (1, 
                     "health.warm_up": (1, 4), "limits.tasks": (1, 4), 'isolation = "account"': (1, 4),
                     'isolation = "auto"': (1, 4), "nodejs": (1, 4), "vars.*.type": (1, 4),
                     "promote_late_calls": (1, 5), 'start = "debug"': (1, 5), "restart.if_unhealthy_for": (1, 5),
-                    "program.release": (1, 5), "stateful": (1, 5)}
+                    "program.release": (1, 5), "stateful": (1, 5), "limits.threads": (2, 0),
+                    "limits.stream_threads": (2, 0)}
 CRON_NAMES = {name: number for names, first in (("jan feb mar apr may jun jul aug sep oct nov dec", 1),
                                                 ("sun mon tue wed thu fri sat", 0))
               for number, name in enumerate(names.split(), first)}

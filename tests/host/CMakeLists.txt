@@ -33,7 +33,7 @@ function(can_run result program)   # a version manager has a placeholder for eve
     set(${result} FALSE PARENT_SCOPE)
   endif()
 endfunction()
-foreach(minor 9 10 12 13 14)   # the other supported versions, where they are installed
+foreach(minor 9 10 12 13 14 14t)   # the other supported versions, where they are installed
   find_program(PYTHON_3_${minor} python3.${minor} VALIDATOR can_run NO_CACHE)
   if(PYTHON_3_${minor})
     host_test(python_3_${minor} ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/conformance.py

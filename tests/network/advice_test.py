@@ -12,7 +12,7 @@ from testbed.local.programs import program_files
 from testbed.wire import until
 
 KINDS = {"deployment", "folder", "endpoints", "draining", "variable"}  # besides those whose scope is a service
-OTHER_SUBJECTS = {"store", "limit", "call_promoted"}  # kinds and codes about a service's data, its kernel and its rights
+OTHER_SUBJECTS = {"store", "limit"}  # kinds about a service's data and its kernel
 
 
 class Coverage(unittest.TestCase):

@@ -35,14 +35,6 @@ STOCK = HEAD + """
     @service_method(public=True)
     async def count(self) -> int:
         return 1
-
-    @service_method(public=True, role="viewer")
-    async def later(self, calls: int) -> None:
-        async def work():
-            for _ in range(calls):
-                await self.proxy.stock.count()
-            self.logger.info("the late calls have ended")
-        self.work = asyncio.create_task(work())
 """
 SHOP = HEAD + """
     async def initialize(self):
@@ -186,16 +178,6 @@ class DiskReserve(NetworkCase):
         self.assertEqual([(call["actor"], call["outcome"], call["count"]) for call in self.calls(True)],
                          [("service:shop@web", "ok", 500)])
         self.assertEqual([call.get("count") for call in self.calls(False)], [None])
-
-    def test_promoted_calls_are_counted_on_a_full_disk(self):
-        self.start_services()
-        token = self.hub.run("token", "issue", "-q", "--role", "viewer").strip()
-        with self.filling():
-            until(lambda: "uses its reserve" in self.hub.ran("status").stdout, self.hub.text)
-            self.hub.run("call", "stock.later", "calls=2000", "--token", token)
-            until(lambda: "the late calls have ended" in self.hub.text(), self.hub.text)
-        self.hub.stop()
-        self.assertEqual([(record["role"], record["count"]) for record in self.records('"promoted"')], [("viewer", 2000)])
 
     def test_traffic_is_reported_and_then_counted_and_never_uses_the_reserve(self):
         self.start_services()

@@ -13,7 +13,7 @@ endfunction()
 
 takes(35 simulation.store simulation.services)
 takes(30 mcp api.calls demo guide.web-pages system)
-takes(20 apply.access sso.expiry api.background api.rights api.long_calls)
+takes(20 apply.access sso.expiry api.background api.rights api.long_calls api.concurrency api.python_threads)
 takes(10 cli.config_shown host.node_sdk_conformance host.node_sdk_process)
 takes(60 access)
 takes(20 gossip api.drain cli.events cluster api.exclusive)

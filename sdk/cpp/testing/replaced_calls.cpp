@@ -146,6 +146,7 @@ Task<Value> SimulatedNode::result_from(ServiceHarness::Replacement replacement, 
   if (dotted_name(call) == "_node.job") co_return co_await await_job(replacement, call.arguments);
   if (replacement) co_return replacement(call.arguments);
   const MethodInfo& method = prepare_call(call.method, call.arguments);
+  const SimulatedLimits::Slot slot = co_await limits.admit(*service, method);
   const SharingScope sharing(co_await this_call(), shares_results(method));
   co_return co_await call_method(*service, method, call.arguments);
 }

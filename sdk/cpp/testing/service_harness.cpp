@@ -114,6 +114,7 @@ ServiceHarness::ServiceHarness(HarnessOptions options, const PluginEntry& entry)
   service().service_name = entry.service_name != nullptr ? entry.service_name : folder.filename().string();
   service().config = config ? *config : config_with_vars({}, folder);
   service().config.make_object();
+  if (fs::exists(folder / "service.toml")) node_->limits.overrides = table_in(folder, "methods");
   service().attach(node_.get());
   for (MethodInfo& method : service().declared_methods()) parse_defaults(method);
 }

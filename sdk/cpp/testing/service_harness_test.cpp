@@ -1,3 +1,4 @@
+#include <atomic>
 #include <filesystem>
 #include <fstream>
 #include <thread>
@@ -72,6 +73,16 @@ class Shop : public BaseService {
     co_await expired;
     co_return std::chrono::steady_clock::now() - began >= std::chrono::milliseconds(200);
   }
+  /// Returns how many earlier payments have ended.
+  SERVICE_METHOD(pay, (ms), max_concurrency = 1);
+  Task<int> pay(int ms) {
+    co_return co_await run_blocking([ms, paid = paid_] {
+      const int before = *paid;
+      std::this_thread::sleep_for(std::chrono::milliseconds(ms));
+      *paid = before + 1;
+      return before;
+    });
+  }
   SERVICE_METHOD(numbers, (end = -1), stream = true);
   Stream<int> numbers(int end) {
     for (int n = 0; n != end; ++n) co_yield n;
@@ -103,6 +114,7 @@ class Shop : public BaseService {
     fail_if("task");
   }
   Value state_;
+  std::shared_ptr<std::atomic<int>> paid_ = std::make_shared<std::atomic<int>>(0);
 };
 
 class Harness : public testing::Test {
@@ -126,6 +138,16 @@ TEST_F(Harness, a_call_has_defaults_and_a_converted_result_and_its_effects_are_r
   EXPECT_EQ(shop.invalidations().at(0)["tag"], "stock");
   EXPECT_EQ(shop.stop(), 7);
   EXPECT_THROW(shop.call("careful"), std::logic_error);
+}
+
+TEST(HarnessLimits, max_concurrency_counts_the_job_of_a_cancelled_call) {
+  ServiceHarness shop({.config = Value::object(), .job_wait = 1_ms}, service_class<Shop>);
+  shop.start();
+  shop.begin("pay", {{"ms", 500}}).cancel();
+  auto leaves = shop.begin("pay", {{"ms", 0}}), retry = shop.begin("pay", {{"ms", 0}});
+  EXPECT_THAT([&] { shop.call("pay", {{"ms", 0}}); }, ThrowsMessage<Error>(HasSubstr("max_concurrency")));
+  leaves.cancel();
+  EXPECT_EQ(retry.result(), 1);
 }
 
 TEST_F(Harness, wrong_parameters_and_names_are_refused) {

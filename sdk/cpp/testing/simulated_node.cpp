@@ -180,6 +180,7 @@ SimulatedCall& SimulatedNode::begin_call(std::string_view method, Value argument
 
 Task<> SimulatedNode::invoke(SimulatedCall& call, Value arguments) {
   const MethodInfo& method = prepare_call(call.name, arguments);
+  const SimulatedLimits::Slot slot = co_await limits.admit(*service, method);
   if (!call.is_stream) {
     call.result = co_await call_method(*service, method, std::move(arguments));
     co_return;
@@ -242,7 +243,14 @@ void SimulatedNode::throw_failures() {
 }
 
 bool SimulatedNode::run_blocking(void (*work)(void*), void (*done)(void*), void* data) {
-  loop.run_blocking([work, data] { work(data); }, [done, data] { done(data); });
+  // The loop copies `done` to the job's thread, but slots must be released on the loop.
+  auto slots = std::make_shared<std::vector<SimulatedLimits::Slot>>(
+      limits.slots_of(static_cast<BlockingJob*>(data)->waiting->context));
+  loop.run_blocking([work, data] { work(data); },
+                    [done, data, slots] {
+                      slots->clear();
+                      done(data);
+                    });
   return true;
 }
 

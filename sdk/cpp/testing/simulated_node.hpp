@@ -10,6 +10,7 @@
 #include <p2p/testing.hpp>
 
 #include "model/check_warnings.hpp"
+#include "simulated_limits.hpp"
 #include "simulated_loop.hpp"
 
 namespace p2p::detail {
@@ -100,6 +101,7 @@ class SimulatedNode final : public Runtime, public ProgressListener {
   HarnessOptions options;
   Value method_settings;  ///< `methods` of service.toml
   SimulatedLoop loop;
+  SimulatedLimits limits;
   Phase phase = Phase::created;
   std::unique_ptr<BaseService> service;
   std::string user = "test";

@@ -1,3 +1,4 @@
+import type { Trim } from './declared_result';
 import { RpcError } from './errors';
 import { type Peer } from './peer';
 import { Scope } from './scope';
@@ -10,6 +11,7 @@ export interface Invoke {
     /** The result is cached for all callers. */
     shared?: boolean;
     ticket?: number;
+    limited?: boolean;
     deadline_ms?: number;
     trace?: string;
     tracestate?: string;
@@ -17,12 +19,14 @@ export interface Invoke {
 export declare class Invocation extends Scope {
     #private;
     readonly id: number;
-    /** Whether its result was sent. */
-    has_returned: boolean;
+    /** For its result, or for each item of its stream. */
+    trim: Trim | undefined;
     constructor(peer: Peer, id: number, asked: Invoke);
     get method(): string;
     get args(): unknown;
     get deadline_ms(): number | undefined;
+    /** Whether its method has a max_concurrency. */
+    get is_limited(): boolean;
     get trace(): string | undefined;
     get caller(): Caller;
     get proxy(): Call['proxy'];
@@ -33,7 +37,6 @@ export declare class Invocation extends Scope {
     get progress(): Call['progress'];
     /** JavaScript cannot stop a cancelled method. So its calls keep their parent, and the node refuses them. */
     parent_for(peer: object): number | undefined;
-    /** A node that does not know `after` refuses the call if it has a `parent`. */
     late_members_for(peer: object, is_bound: boolean): string;
     /** Returns false if the call has already had its response. */
     end(): boolean;

@@ -13,8 +13,6 @@ const NO_CALLER = "caller: not available, because all callers share this method'
     'set cache_scope = "caller" to cache a result for each caller';
 class Invocation extends scope_1.Scope {
     id;
-    /** Whether its result was sent. */
-    has_returned = false;
     /** For its result, or for each item of its stream. */
     trim;
     #peer;
@@ -40,6 +38,10 @@ class Invocation extends scope_1.Scope {
     }
     get deadline_ms() {
         return this.#asked.deadline_ms;
+    }
+    /** Whether its method has a max_concurrency. */
+    get is_limited() {
+        return this.#asked.limited === true;
     }
     get trace() {
         return this.#asked.trace;
@@ -78,14 +80,11 @@ class Invocation extends scope_1.Scope {
     parent_for(peer) {
         return peer === this.#peer && (!this.#has_ended || this.cancelled) ? this.id : undefined;
     }
-    /** A node that does not know `after` refuses the call if it has a `parent`. */
     late_members_for(peer, is_bound) {
         if (peer !== this.#peer)
             return '';
         const { ticket, method, trace } = this.#asked;
-        const returned = this.has_returned && !is_bound;
-        const after = `,"after":${(0, values_1.encode)({ id: this.id, ticket, method, trace, returned, bound: is_bound }, 'after')}`;
-        return returned ? after : `,"parent":${this.id}${after}`;
+        return `,"parent":${this.id},"after":${(0, values_1.encode)({ id: this.id, ticket, method, trace, bound: is_bound }, 'after')}`;
     }
     /** Returns false if the call has already had its response. */
     end() {

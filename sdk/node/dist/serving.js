@@ -63,6 +63,7 @@ class Serving {
         if (!method)
             throw new errors_1.RpcError(errors_1.Errc.method_not_found, `no method ${name}`);
         method.validate?.(args);
+        call.trim = method.trim;
         const own = this.service[name]; // may be data of the same name
         const body = typeof own === 'function' ? own : this.declaration.kind.prototype[name];
         if (typeof body !== 'function')
@@ -92,7 +93,7 @@ class Serving {
     }
     #succeed(call, result) {
         if (this.#end(call))
-            this.peer.respond(call.id, result);
+            this.peer.respond(call.id, result, call.trim);
     }
     #fail(call, error) {
         if (error instanceof errors_1.RpcError && error.method && MISTAKES.includes(error.code))

@@ -63,7 +63,7 @@ class ServiceHarness {
         const place = typeof source === 'function' ? folder : source;
         this.#folder = (0, node_path_1.resolve)(typeof place === 'string' ? place : (0, node_url_1.fileURLToPath)(place));
         this.#settings = new testing_settings_1.Settings(this.#folder);
-        this.#node = new testing_node_1.SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id));
+        this.#node = new testing_node_1.SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id), this.#settings.methods());
         this.#node.shares_results = (method) => this.#settings.shares_results(method, this.#node.options_of(method));
         this.#reports = new testing_reports_1.Reports(node_id, () => this.#node.declared.name, (message) => this.logs.push({ level: 'warn', message, fields: {} }));
         this.store = store instanceof testing_store_1.Store ? store : new testing_store_1.Store(store);

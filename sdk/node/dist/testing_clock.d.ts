@@ -10,6 +10,8 @@ export declare class SimulatedClock implements Clock {
     #private;
     private readonly host;
     private readonly io_wait;
+    /** The calls behind which an activity is queued. */
+    ahead_of: (activity: Activity) => Activity[];
     /** The clock waits for a busy activity for up to `io_wait` real seconds. */
     constructor(host: () => Observed, io_wait: number);
     now(): number;

@@ -20,6 +20,8 @@ class SimulatedClock {
     #callers = new Map(); // of the calls that the service makes to itself
     #awaited = new Set();
     #now = 0;
+    /** The calls behind which an activity is queued. */
+    ahead_of = () => [];
     /** The clock waits for a busy activity for up to `io_wait` real seconds. */
     constructor(host, io_wait) {
         this.host = host;
@@ -87,6 +89,9 @@ class SimulatedClock {
         return scope instanceof invocation_1.Invocation ? (this.#callers.get(scope.id) ?? scope.id) : (scope ?? 'hook');
     }
     #sleeps(activity) {
+        const ahead = this.ahead_of(activity);
+        if (ahead.length > 0)
+            return ahead.every((each) => this.#sleeps(each));
         return this.#timers.some((timer) => timer.sleeper === activity);
     }
     #holds_clock(activity) {

@@ -20,6 +20,7 @@ export declare class SimulatedNode {
     #private;
     readonly id: string;
     readonly rights: Rights;
+    private readonly method_settings;
     readonly logs: LogLine[];
     readonly metrics: Map<string, number>;
     readonly progress: {
@@ -34,7 +35,7 @@ export declare class SimulatedNode {
     caller: Caller;
     shares_results: (method: string) => boolean;
     declared: Declared;
-    constructor(id: string, folder: string, io_wait: number, rights: Rights);
+    constructor(id: string, folder: string, io_wait: number, rights: Rights, method_settings: object);
     fail(what: string, cause?: unknown): void;
     /** Throws those that have not been thrown yet. */
     throw_failures(): void;

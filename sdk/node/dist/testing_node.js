@@ -13,6 +13,7 @@ const testing_calls_1 = require("./testing_calls");
 const testing_clock_1 = require("./testing_clock");
 const testing_errors_1 = require("./testing_errors");
 const testing_health_1 = require("./testing_health");
+const testing_limits_1 = require("./testing_limits");
 const values_1 = require("./values");
 const CALL_SECONDS = 30; // the defaults of a node
 const HOOK_MS = 30_000;
@@ -21,6 +22,7 @@ const TIMER_GAUGE = 'p2p_timer_failures:'; // a report to the node, not a metric
 class SimulatedNode {
     id;
     rights;
+    method_settings;
     logs = [];
     metrics = new Map();
     progress = [];
@@ -33,15 +35,18 @@ class SimulatedNode {
     shares_results = () => false;
     declared = { name: '', methods: [] };
     #failures = new Map(); // with their causes
+    #limits = new testing_limits_1.Limits((text) => this.host.receive(text), (text) => this.peer.receive(text));
     #warned = new Set();
     #checks = new testing_health_1.CheckHistory((text) => this.warn(text));
-    constructor(id, folder, io_wait, rights) {
+    constructor(id, folder, io_wait, rights, method_settings) {
         this.id = id;
         this.rights = rights;
+        this.method_settings = method_settings;
         this.caller = { user: 'test', role: 'admin', node: id };
         this.clock = new testing_clock_1.SimulatedClock(() => this.host, io_wait);
-        this.peer = new peer_1.Peer(transport_to(() => this.host), this.clock);
-        this.host = new host_1.Host({ transport: transport_to(() => this.peer), folder, clock: this.clock });
+        this.clock.ahead_of = (activity) => this.#limits.ahead_of(activity);
+        this.peer = new peer_1.Peer(transport_to((text) => this.#limits.to_host(text)), this.clock);
+        this.host = new host_1.Host({ transport: transport_to((text) => this.#limits.to_node(text)), folder, clock: this.clock });
         this.host.log.failure = (what, thrown) => this.fail(what, thrown);
         this.replacements = new testing_calls_1.Replacements(this);
         this.#on('log', ({ level, message, fields = {} }) => this.logs.push({ level, message, fields }));
@@ -75,6 +80,7 @@ class SimulatedNode {
         this.peer.requests.set('hello', (id, { service }) => {
             this.declared = service;
             this.rights.declare(service.name, service.methods);
+            this.#limits.declare(service.methods, this.method_settings);
             for (const { name } of service.methods)
                 this.replacements.defaults.set(`${service.name}.${name}`, (args, caller) => this.#call_itself(name, args, caller));
             this.peer.respond(id, welcome);
@@ -145,7 +151,8 @@ class SimulatedNode {
             cancel_timer();
             pending[how](outcome instanceof errors_1.RpcError ? (0, testing_errors_1.named)(outcome) : outcome);
         };
-        const params = (0, values_1.encode)({ method, args, deadline_ms, caller, trace, shared: this.shares_results(method) }, method);
+        const limited = this.#limits.applies_to(method) || undefined;
+        const params = (0, values_1.encode)({ method, args, deadline_ms, caller, trace, limited, shared: this.shares_results(method) }, method);
         const id = this.peer.request('invoke', params, { resolve: ending('resolve'), reject: ending('reject'), take: pending.take });
         this.rights.begin(id, caller);
         const expire = () => this.cancel(id, (0, testing_errors_1.node_error)('timeout', `${method}: the deadline has passed`));
@@ -173,9 +180,9 @@ class SimulatedNode {
 }
 exports.SimulatedNode = SimulatedNode;
 /** Delivers each message in the scope of its sender. */
-function transport_to(receiver) {
+function transport_to(receive) {
     return {
-        send: (text) => void Promise.resolve().then(() => receiver().receive(text)),
+        send: (text) => void Promise.resolve().then(() => receive(text)),
         close: () => { },
         backlog: 0,
         drained: async () => { },

@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Settings = void 0;
-// What the test kit takes from service.toml: `config`, `vars`, `events`, `role` and the methods' `max_concurrency`.
+// What the test kit takes from service.toml: `config`, `vars`, `events`, `methods` and `role`.
 const node_fs_1 = require("node:fs");
 const node_path_1 = require("node:path");
 const testing_rights_1 = require("./testing_rights");
@@ -32,6 +32,12 @@ class Settings {
         if (keys.length === 0)
             throw new TypeError(`deliver: events in ${this.#file} has no handler for ${event}`);
         return [...new Set(keys.map((each) => String(table[each])))].sort();
+    }
+    /** Whether a node would cache one result of the method for all callers. */
+    shares_results(method, declared) {
+        const { cache_ttl = 0, cache_scope, role, stream } = { ...declared, ...this.#table('methods')[method] };
+        const is_cached = /[1-9]/.test(String(cache_ttl)); // a number, or a text such as "30s"
+        return is_cached && cache_scope !== 'caller' && role !== 'admin' && !stream;
     }
     rights(node_id) {
         return new testing_rights_1.Rights(node_id, (this.#document.role ?? 'operator'));

@@ -21,6 +21,7 @@ export interface Invoke {
   /** The result is cached for all callers. */
   shared?: boolean;
   ticket?: number;
+  limited?: boolean;
   deadline_ms?: number;
   trace?: string;
   tracestate?: string;
@@ -28,8 +29,6 @@ export interface Invoke {
 
 export class Invocation extends Scope {
   readonly id: number;
-  /** Whether its result was sent. */
-  has_returned = false;
   /** For its result, or for each item of its stream. */
   trim: Trim | undefined;
   readonly #peer: Peer;
@@ -59,6 +58,11 @@ export class Invocation extends Scope {
 
   get deadline_ms(): number | undefined {
     return this.#asked.deadline_ms;
+  }
+
+  /** Whether its method has a max_concurrency. */
+  get is_limited(): boolean {
+    return this.#asked.limited === true;
   }
 
   get trace(): string | undefined {
@@ -102,13 +106,10 @@ export class Invocation extends Scope {
     return peer === this.#peer && (!this.#has_ended || this.cancelled) ? this.id : undefined;
   }
 
-  /** A node that does not know `after` refuses the call if it has a `parent`. */
   override late_members_for(peer: object, is_bound: boolean): string {
     if (peer !== this.#peer) return '';
     const { ticket, method, trace } = this.#asked;
-    const returned = this.has_returned && !is_bound;
-    const after = `,"after":${encode({ id: this.id, ticket, method, trace, returned, bound: is_bound }, 'after')}`;
-    return returned ? after : `,"parent":${this.id}${after}`;
+    return `,"parent":${this.id},"after":${encode({ id: this.id, ticket, method, trace, bound: is_bound }, 'after')}`;
   }
 
   /** Returns false if the call has already had its response. */

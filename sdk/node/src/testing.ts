@@ -96,7 +96,7 @@ export class ServiceHarness {
     const place = typeof source === 'function' ? folder : source;
     this.#folder = resolve(typeof place === 'string' ? place : fileURLToPath(place));
     this.#settings = new Settings(this.#folder);
-    this.#node = new SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id));
+    this.#node = new SimulatedNode(node_id, this.#folder, io_wait, this.#settings.rights(node_id), this.#settings.methods());
     this.#node.shares_results = (method) => this.#settings.shares_results(method, this.#node.options_of(method));
     this.#reports = new Reports(
       node_id,

@@ -32,6 +32,8 @@ export class SimulatedClock implements Clock {
   readonly #callers = new Map<Activity, Activity>(); // of the calls that the service makes to itself
   readonly #awaited = new Set<Activity>();
   #now = 0;
+  /** The calls behind which an activity is queued. */
+  ahead_of: (activity: Activity) => Activity[] = () => [];
 
   /** The clock waits for a busy activity for up to `io_wait` real seconds. */
   constructor(
@@ -106,6 +108,8 @@ export class SimulatedClock implements Clock {
   }
 
   #sleeps(activity: Activity): boolean {
+    const ahead = this.ahead_of(activity);
+    if (ahead.length > 0) return ahead.every((each) => this.#sleeps(each));
     return this.#timers.some((timer) => timer.sleeper === activity);
   }
 

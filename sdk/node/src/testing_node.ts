@@ -10,6 +10,7 @@ import { cancelled, collected, Replacements } from './testing_calls';
 import { SimulatedClock } from './testing_clock';
 import { named, node_error, ServiceFailure } from './testing_errors';
 import { CheckHistory } from './testing_health';
+import { Limits } from './testing_limits';
 import type { Rights } from './testing_rights';
 import type { Caller, LogLevel, MethodOptions, ServiceClass, Untyped, Welcome } from './types';
 import { encode } from './values';
@@ -43,6 +44,10 @@ export class SimulatedNode {
   shares_results: (method: string) => boolean = () => false;
   declared: Declared = { name: '', methods: [] };
   readonly #failures = new Map<string, unknown>(); // with their causes
+  readonly #limits = new Limits(
+    (text) => this.host.receive(text),
+    (text) => this.peer.receive(text),
+  );
   readonly #warned = new Set<string>();
   readonly #checks = new CheckHistory((text) => this.warn(text));
 
@@ -51,14 +56,16 @@ export class SimulatedNode {
     folder: string,
     io_wait: number,
     readonly rights: Rights,
+    private readonly method_settings: object,
   ) {
     this.caller = { user: 'test', role: 'admin', node: id };
     this.clock = new SimulatedClock(() => this.host, io_wait);
+    this.clock.ahead_of = (activity) => this.#limits.ahead_of(activity);
     this.peer = new Peer(
-      transport_to(() => this.host),
+      transport_to((text) => this.#limits.to_host(text)),
       this.clock,
     );
-    this.host = new Host({ transport: transport_to(() => this.peer), folder, clock: this.clock });
+    this.host = new Host({ transport: transport_to((text) => this.#limits.to_node(text)), folder, clock: this.clock });
     this.host.log.failure = (what, thrown) => this.fail(what, thrown);
     this.replacements = new Replacements(this);
     this.#on('log', ({ level, message, fields = {} }) => this.logs.push({ level, message, fields }));
@@ -94,6 +101,7 @@ export class SimulatedNode {
     this.peer.requests.set('hello', (id, { service }: { service: Declared }) => {
       this.declared = service;
       this.rights.declare(service.name, service.methods);
+      this.#limits.declare(service.methods, this.method_settings);
       for (const { name } of service.methods)
         this.replacements.defaults.set(`${service.name}.${name}`, (args, caller) => this.#call_itself(name, args, caller));
       this.peer.respond(id, welcome);
@@ -170,7 +178,8 @@ export class SimulatedNode {
       cancel_timer();
       pending[how](outcome instanceof RpcError ? named(outcome) : outcome);
     };
-    const params = encode({ method, args, deadline_ms, caller, trace, shared: this.shares_results(method) }, method);
+    const limited = this.#limits.applies_to(method) || undefined;
+    const params = encode({ method, args, deadline_ms, caller, trace, limited, shared: this.shares_results(method) }, method);
     const id = this.peer.request('invoke', params, { resolve: ending('resolve'), reject: ending('reject'), take: pending.take });
     this.rights.begin(id, caller);
     const expire = (): void => this.cancel(id, node_error('timeout', `${method}: the deadline has passed`));
@@ -198,9 +207,9 @@ export class SimulatedNode {
 }
 
 /** Delivers each message in the scope of its sender. */
-function transport_to(receiver: () => { receive(text: string): void }): Transport {
+function transport_to(receive: (text: string) => void): Transport {
   return {
-    send: (text) => void Promise.resolve().then(() => receiver().receive(text)),
+    send: (text) => void Promise.resolve().then(() => receive(text)),
     close: () => {},
     backlog: 0,
     drained: async () => {},

@@ -138,7 +138,7 @@ class BaseService:
         return runtime_of(self).background.spawn(work, f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno}")
 
     async def run_blocking(self, function: Callable[..., T], /, *args: Any, **named: Any) -> T:
-        """Runs a blocking `function` in one of 4 threads and returns its result. Raises RpcError `overloaded` when
+        """Runs a blocking `function` in a thread of the pool and returns its result. Raises RpcError `overloaded` when
         256 jobs are already waiting for a thread."""
         job = runtime_of(self).threads.run(function, *args, **named)
         try:

@@ -13,6 +13,7 @@ import time
 from contextvars import ContextVar
 from typing import Any, NamedTuple
 
+from .counted_work import CountedWork
 from .rpc_error import Errc, RpcError
 
 NO_CALLER = ("caller: not available, because all callers share this method's cached results; "
@@ -26,12 +27,12 @@ class Caller(NamedTuple):
 
 
 class Context:
-    __slots__ = ("_asked", "_has_returned", "_id", "cancelled", "deadline", "parent")
+    __slots__ = ("_asked", "_id", "_work", "cancelled", "deadline", "parent")
 
     def __init__(self, parent: int | None = None, asked: dict[str, Any] | None = None) -> None:
         self._asked = asked or {}
         self._id = parent
-        self._has_returned = False
+        self._work: CountedWork | None = None  # of a method with max_concurrency
         self.parent = parent  # the id of this call while it runs; None after its end
         self.cancelled = False  # True once the call is cancelled; long work in a thread should check it
         limit = self._asked.get("deadline_ms")
@@ -69,26 +70,24 @@ class Context:
         """The header `tracestate` that belongs to it; empty if the client sent none."""
         return str(self._asked.get("tracestate") or "")
 
-    def _end(self, *, has_returned: bool) -> None:
+    def _end(self) -> None:
+        """Call it before the response."""
         self.parent = None
-        self._has_returned = has_returned and not self.cancelled
+        if self._work:
+            self._work.end_method()
 
     def _origin(self, *, as_service: bool, is_bound: bool) -> dict[str, Any]:
         """The members of a nested call from which the node decides whose rights it has."""
         if self._id is None or (as_service and (self.parent is None or self.cancelled)):
             return {}
         if is_bound and not self.cancelled and not as_service:  # the method may end before the call is awaited
-            return {"parent": self._id, "outlive": True, "after": {**self._after(has_returned=False), "bound": True}}
+            return {"parent": self._id, "outlive": True, "after": {**self._after(), "bound": True}}
         if is_bound or self.parent is not None:
             return {"parent": self._id}
-        if self._has_returned:
-            return {"after": self._after(has_returned=True)}
-        # A node that does not know `after` refuses the call because of its parent.
-        return {"parent": self._id, "after": self._after(has_returned=False)}
+        return {"parent": self._id, "after": self._after()}
 
-    def _after(self, *, has_returned: bool) -> dict[str, Any]:
-        invoke = {name: self._asked.get(name) for name in ("ticket", "method", "trace")}
-        return {"id": self._id, **invoke, "returned": has_returned}
+    def _after(self) -> dict[str, Any]:
+        return {"id": self._id, **{name: self._asked.get(name) for name in ("ticket", "method", "trace")}}
 
 
 current: ContextVar[Context] = ContextVar("service_framework.call", default=Context())

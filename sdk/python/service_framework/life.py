@@ -25,8 +25,8 @@ class Life:
         self._service = service
         self._facts = facts = facts_of(service)
         self._state = welcome.get("state")
-        self._runtime = Runtime(node, welcome.get("data_dir", ""), self._log)
-        self._serving = Serving(node, self._runtime.threads, methods, facts)
+        self._runtime = Runtime(node, welcome, self._log)
+        self._serving = Serving(node, self._runtime.threads, self._runtime.stream_threads, methods, facts)
         self._set_config(welcome.get("config") or {})
         facts.node_id = info_of(service).node_id = welcome.get("node", "")
         facts.generation = welcome.get("generation", 0)

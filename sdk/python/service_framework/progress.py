@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 
 from .codec import to_send
 from .node import Node, Params
@@ -12,17 +13,20 @@ class Progress:
     def __init__(self, node: Node) -> None:
         self._node = node
         self._loop = asyncio.get_running_loop()
+        self._lock = threading.Lock()
         self._latest: dict[int, Params] = {}
 
     def set(self, call: int, value: float, text: str) -> None:
         """Threads: any."""
         word = to_send({"id": call, "value": value, "text": text}, "progress")
-        is_due = bool(self._latest)
-        self._latest[call] = word
+        with self._lock:
+            is_due = bool(self._latest)
+            self._latest[call] = word
         if not is_due:
             self._loop.call_soon_threadsafe(self._send)
 
     def _send(self) -> None:
-        latest, self._latest = self._latest, {}
-        for word in list(latest.values()):
+        with self._lock:
+            latest, self._latest = self._latest, {}
+        for word in latest.values():
             self._node.notify("$/progress", word)

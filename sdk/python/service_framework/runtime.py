@@ -11,17 +11,19 @@ from typing import Callable
 from .background import Background
 from .cached_results import CachedResults
 from .metrics import Metrics
-from .node import Node
+from .node import Node, Params
 from .progress import Progress
-from .threads import Threads
+from .stream_threads import STREAM_COUNT, StreamThreads
+from .threads import COUNT, Threads
 
 
 class Runtime:
-    def __init__(self, node: Node, data_dir: str, log: Callable[[str, BaseException], None]) -> None:
-        """`log` is called with the errors of timers and tasks."""
-        self.data_dir = data_dir
+    def __init__(self, node: Node, welcome: Params, log: Callable[[str, BaseException], None]) -> None:
+        """`welcome` is the node's response to `hello`. `log` is called with the errors of timers and tasks."""
+        self.data_dir: str = welcome.get("data_dir", "")
         self.started = time.monotonic()
-        self.threads = Threads()
+        self.threads = Threads(welcome.get("threads", COUNT))
+        self.stream_threads = StreamThreads(welcome.get("stream_threads", STREAM_COUNT))
         self.metrics = Metrics(lambda params: node.notify("metric", params))
         self.background = Background(self.threads, log, self.metrics.set)
         self.cache = CachedResults(lambda params: node.notify("invalidate", params))

@@ -12,7 +12,7 @@ Threads: the service has an event loop in a thread of its own. The harness's met
 are not awaited, in an async test either, but keep the servers on the test's own loop running.
 
 Limits: the simulated clock is asyncio's; the modules `time` and `datetime` keep the real time. Roles, the result cache and
-the limits of a node do not apply, except those of the store and of events.
+the limits of a node do not apply, except `max_concurrency`, the numbers of threads, and those of the store and of events.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ from .testing_fleet import Fleet, Outcome
 from .testing_store import Store
 from .testing_loop import ServiceFailure, SimulatedLoop
 from .testing_node import LogLine, SimulatedNode, next_of
-from .testing_source import config_from_vars, load_service, rights_in, table_in, use_legacy_rules
+from .testing_source import config_from_vars, limits_in, load_service, rights_in, table_in, threads_in, use_legacy_rules
 
 __all__ = ["Fleet", "LogLine", "Outcome", "RecordedCall", "RunningCall", "ServiceFailure", "ServiceHarness"]
 __tracebackhide__ = True  # pytest leaves this file out of its reports
@@ -78,8 +78,9 @@ class ServiceHarness:
         if config is None or vars is not None:
             settings.update(config_from_vars(folder, vars or {}))
         self._welcome = {"node": node_id, "generation": 1, "config": settings, "state": to_send(state, "state")}
+        self._welcome.update(threads_in(folder))
         self._data_dir, self._waits = data_dir, (job_wait, io_wait)
-        self._node = SimulatedNode(node_id, rights_in(folder, node_id))
+        self._node = SimulatedNode(node_id, rights_in(folder, node_id), limits_in(folder))
         self._node.method_settings = method_settings(folder)
         self._loop: SimulatedLoop | None = None  # None unless the service runs
         self._undo = contextlib.ExitStack()

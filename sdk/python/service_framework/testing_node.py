@@ -31,6 +31,7 @@ from .source import describe, make
 from .testing_cache import shares_results
 from .testing_calls import Replacements, within
 from .testing_health import CheckHistory
+from .testing_limits import Limits
 from .testing_loop import ServiceFailure, SimulatedLoop, owner
 from .testing_rights import Rights, nested_caller
 
@@ -68,19 +69,28 @@ class _Link(Node):
 
 
 class _NodeLink(_Link):
-    """Tells `rights` about each `invoke`, in the order of the messages."""
+    """Tells `rights` and `limits` about each `invoke`, in the order of the messages."""
 
-    def __init__(self, rights: Rights) -> None:
+    def __init__(self, rights: Rights, limits: Limits) -> None:
         super().__init__()
-        self._rights = rights
+        self._rights, self._limits = rights, limits
+        self.notifications.update({"$/continues": limits.note_continuation, "$/ended": limits.note_end})
 
     def _send_request(self, method: str, params: Params) -> tuple[int, asyncio.Future[Any]]:
-        id, response = super()._send_request(method, params)
+        try:
+            id, response = super()._send_request(method, params)
+        except RpcError:  # too large
+            if "limited" in params:
+                self._limits.release(params["method"])
+            raise
+        if "limited" in params:
+            self._limits.begin(id, params["method"])
         self._rights.begin(id, Caller(**params["caller"]))
         return id, response
 
     def _take_answer(self, message: Params) -> None:
         self._rights.end(message["id"])
+        self._limits.note_response(message["id"])
         super()._take_answer(message)
 
 
@@ -100,8 +110,8 @@ class _Life(Life):
 
 
 class SimulatedNode:
-    def __init__(self, node_id: str, rights: Rights) -> None:
-        self._rights = rights
+    def __init__(self, node_id: str, rights: Rights, limits: Limits) -> None:
+        self._rights, self._limits = rights, limits
         self.caller = Caller("test", "admin", node_id)
         self.method_settings: Params = {}  # of service.toml
         self.replacements = Replacements(node_id, self.add_failure, self._warn, rights)
@@ -139,7 +149,7 @@ class SimulatedNode:
         self._life = _Life(self.service, self._methods, host, welcome)
         self._life.failed = self.add_failure
         host.requests["invoke"] = self._invoke
-        loop.watch_pool(runtime_of(self.service).threads)
+        loop.watch_pools(runtime_of(self.service).threads, runtime_of(self.service).stream_threads)
         await within(START_TIMEOUT, self._life.begin())
 
     def _invoke(self, id: int, params: Params) -> None:
@@ -147,7 +157,7 @@ class SimulatedNode:
         self._life.invoke(id, params)
 
     async def _connect(self) -> Node:
-        host, self._link = _Link(), _NodeLink(self._rights)
+        host, self._link = _Link(), _NodeLink(self._rights, self._limits)
         for link, end in zip((host, self._link), socket.socketpair()):
             await link.attach(end)
             self._undo.callback(link.connection.close)
@@ -186,12 +196,32 @@ class SimulatedNode:
         context["shared"] = shares_results(options, self.method_settings.get(method, {}))
         return seconds, {"method": method, "args": arguments, "deadline_ms": round(seconds * 1000), **context}
 
+    async def _admit(self, params: Params) -> Params:
+        """Waits for the method's max_concurrency. The request must be sent without a further wait."""
+        method, loop = self._methods.get(params["method"]), asyncio.get_running_loop()
+        declared: Any = method.description.get("max_concurrency", 0) if method else 0
+        began = loop.time()
+        if not await self._limits.admit(params["method"], declared):
+            return params
+        return {**params, "limited": True, "deadline_ms": params["deadline_ms"] - round((loop.time() - began) * 1000)}
+
+    async def _result(self, params: Params) -> Any:
+        return await self._link.request("invoke", await self._admit(params))
+
+    async def _items(self, params: Params) -> AsyncGenerator[Any, None]:
+        items: Any = self._link.items("invoke", await self._admit(params))
+        try:
+            async for item in items:
+                yield item
+        finally:
+            await items.aclose()
+
     async def call(self, method: str, arguments: Params) -> Any:
         if self.is_stream(method):
             return [item async for item in self.items(method, arguments)]
         seconds, params = self._request(method, arguments)
         try:
-            result = await within(seconds, self._link.request("invoke", params))
+            result = await within(seconds, self._result(params))
         except RpcError:
             self._judge_check(method, False)
             raise
@@ -209,7 +239,7 @@ class SimulatedNode:
     async def items(self, method: str, arguments: Params) -> AsyncGenerator[Any, None]:
         seconds, params = self._request(method, arguments)
         expired: asyncio.Future[Any] = asyncio.ensure_future(asyncio.wait({asyncio.Future()}, timeout=seconds))
-        items: Any = self._link.items("invoke", params)
+        items = self._items(params)
         try:
             while found := await within(None, next_of(items), expired):
                 yield found[0]

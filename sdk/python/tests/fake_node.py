@@ -33,7 +33,8 @@ TOKEN = "0123456789abcdef"
 
 
 class FakeNode:
-    def __init__(self, source, name="probe", **files):
+    def __init__(self, source, name="probe", environment=None, **files):
+        self._environment = environment or {}
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="p2p-host-"))
         self.service = self.folder / name
         self.service.mkdir()
@@ -57,7 +58,8 @@ class FakeNode:
         return subprocess.Popen(
             [sys.executable, "-s", "-m", "service_framework", *arguments],
             cwd=self.service,
-            env={"PATH": os.environ["PATH"], "PYTHONPATH": PYTHONPATH, "P2P_TOKEN": TOKEN, "LANG": "C.UTF-8"},
+            env={"PATH": os.environ["PATH"], "PYTHONPATH": PYTHONPATH, "P2P_TOKEN": TOKEN, "LANG": "C.UTF-8",
+                 **self._environment},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,

@@ -17,8 +17,8 @@ import fake_node  # noqa: F401
 from service_framework import codec
 from service_framework.sendable import MOST_LEVELS
 
-# A module that is there must load. It needs Python 3.10.
-IS_BUILT = sys.version_info >= (3, 10) and importlib.util.find_spec("_p2p_codec")
+# A module that is there must load. It needs Python 3.10, with the GIL.
+IS_BUILT = sys.version_info >= (3, 10) and "t" not in sys.abiflags and importlib.util.find_spec("_p2p_codec")
 native = importlib.import_module("_p2p_codec") if IS_BUILT else None
 
 

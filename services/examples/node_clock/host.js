@@ -132,7 +132,8 @@ class Call {
       const result = (typeof own === 'function' ? own : Run.prototype[this.method]).call(service, this.args, this);
       return Run.methods[this.method].stream ? this.#pass_on(result) : result;
     };
-    return Promise.race([cancelled, current.run(this, work)]);
+    this.work = current.run(this, work);
+    return Promise.race([cancelled, this.work]);
   }
 
   async #pass_on(items) {
@@ -146,7 +147,11 @@ class Call {
 
   progress = (value, text) => send({ method: '$/progress', params: { id: this.id, value, text } });
 
+  // The response is sent at once, but the method counts against max_concurrency until it has ended.
   cancel() {
+    const ended = () => send({ method: '$/ended', params: { id: this.id } });
+    send({ method: '$/continues', params: { id: this.id } });
+    Promise.resolve(this.work).then(ended, ended);
     this.#abort.abort(failure(-32010, 'cancelled'));
     this.#wake();
   }

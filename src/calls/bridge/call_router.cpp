@@ -244,15 +244,6 @@ std::int64_t CallRouter::timeout_ns(const MethodPath& path) const {
   return method == nullptr ? 0 : method->policy.timeout_ms * 1'000'000;
 }
 
-std::optional<Role> CallRouter::required_role(const MethodPath& path) const {
-  const CatalogueViewPtr view = catalogue_for(path.service);
-  const auto offers = view->methods().find(path.text());
-  if (offers == view->methods().end()) return std::nullopt;
-  Role highest = Role::viewer;
-  for (const auto& offer : offers->second) highest = std::max(highest, offer.definition->policy.role);
-  return highest;
-}
-
 /// Methods that no node offers share one entry: clients may send any name.
 CallStats::MethodId CallRouter::stats_of(const std::string& path, const MethodPath& names) {
   if (const auto known = stats_ids_.find(path); known != stats_ids_.end()) return known->second;

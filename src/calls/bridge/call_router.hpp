@@ -66,7 +66,6 @@ class CallRouter final : public RemoteRouter {
   [[nodiscard]] std::string_view target_node_id(std::string_view target) const override;
   [[nodiscard]] Error correct_missing_name(Error error, const MethodPath& path) const override;
   [[nodiscard]] std::int64_t timeout_ns(const MethodPath& path) const override;
-  [[nodiscard]] std::optional<Role> required_role(const MethodPath& path) const override;
   [[nodiscard]] std::shared_ptr<OutstandingCall> make_call(CallRunner& caller, CallRecord& record,
                                                            RemoteCallRequest request) override;
 

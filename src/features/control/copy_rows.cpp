@@ -67,8 +67,7 @@ Value copy_health(const Value& report) {
   for (const char* key : {"reason", "since", "warning"})
     if (given[key].is_string()) health.set(key, bounded_text(given[key], max_copy_text));
   if (given["warming_up"] == Value(true)) health.set("warming_up", true);
-  for (const char* key :
-       {"failing_timers", "failing_methods", "overdue_timers", "crashed_tasks", "promoted_methods"})
+  for (const char* key : {"failing_timers", "failing_methods", "overdue_timers", "crashed_tasks"})
     if (given[key].is_array()) health.set(key, bounded_names(given[key]));
   return health;
 }

@@ -24,8 +24,7 @@ void add_health_rows(const std::string& name, const Value& health, ProblemReport
   for (const auto& [member, code] : {std::pair{"failing_timers", ProblemCode::timer_failing},
                                      {"failing_methods", ProblemCode::method_failing},
                                      {"overdue_timers", ProblemCode::timer_overdue},
-                                     {"crashed_tasks", ProblemCode::task_crashed},
-                                     {"promoted_methods", ProblemCode::call_promoted}})
+                                     {"crashed_tasks", ProblemCode::task_crashed}})
     if (const Value& names = health[member]; names.is_array())
       for (const Value& each : names.as_array()) add(code, each.as_string());
 }

@@ -88,8 +88,6 @@ class ServiceInstance {
   [[nodiscard]] virtual bool is_finishing_timers() const { return false; }
   /// Null unless its timers and tasks run in its own process.
   [[nodiscard]] virtual const BackgroundReport* background() const { return nullptr; }
-  /// The methods whose work has needed the service's identity after they had returned.
-  [[nodiscard]] virtual std::vector<std::string> promoted_methods() const { return {}; }
 
   /// Whether it has declared a hand_over() whose result is available only after it has stopped.
   [[nodiscard]] virtual bool hands_over_at_stop() const { return false; }

@@ -3,7 +3,10 @@
 #include <limits>
 #include <optional>
 
+#include <p2p/blocking.hpp>
+
 #include "model/service_health.hpp"
+#include "registry/concurrency_slot.hpp"
 
 namespace p2p {
 namespace {
@@ -86,13 +89,17 @@ bool ServiceRuntime::run_blocking(void (*work)(void*), void (*done)(void*), void
   Executor& loop = dependencies_.current_runner().executor();
   const CallStats::Method* const method = dependencies_.current_runner().work().current_method();
   const bool is_of_check = method != nullptr && method->method == health_check_method;
+  // `data` is a job of this node's own libp2psdk.so.
+  auto slot = ConcurrencySlot::of(*static_cast<detail::BlockingJob*>(data)->waiting->context);
   ++*blocking_jobs_;
   const bool accepted = loop.run_blocking_for(
-      BlockingFor::service, [&loop, work, done, data, jobs = blocking_jobs_,
-                             check = is_of_check ? check_jobs_ : nullptr, trace = LogScope::current()] {
+      BlockingFor::service,
+      [&loop, work, done, data, jobs = blocking_jobs_, slot = std::move(slot),
+       check = is_of_check ? check_jobs_ : nullptr, trace = LogScope::current()]() mutable {
         const LogScope scope(trace);
         work(data);
-        loop.post([done, data, jobs] {
+        loop.post([done, data, jobs, slot = std::move(slot)]() mutable {
+          slot.reset();
           done(data);
           --*jobs;
         });

@@ -50,13 +50,14 @@ struct ProcessSettings {
     /// concurrent calls into the service and out of it; twice as many are accepted, the rest waits
     std::int64_t in_flight = 256;
     std::chrono::milliseconds hang_timeout{30'000};
+    std::int64_t threads = 4;           ///< of Python, for plain methods and `run_blocking`
+    std::int64_t stream_threads = 256;  ///< of Python, one for each plain generator
     [[nodiscard]] bool operator==(const Limits&) const = default;
   };
 
   bool own_process = false;          ///< for services in C++, which otherwise run inside the node
   bool manual = false;               ///< the process is started manually, for example under a debugger
   bool is_debugged = false;          ///< implies `manual`; its start and its calls may take `debugging_time`
-  bool promotes_late_calls = true;   ///< see host/late_calls.hpp
   std::vector<std::string> command;  ///< for a host in another language; starts with the program
   std::string python = "python3";
   std::string nodejs{};          ///< the interpreter of a service for the Node.js SDK; empty: it is none
@@ -92,10 +93,11 @@ struct ServiceSettings {
   };
 
   bool enabled = true;
-  bool interchangeable = false;  ///< any copy can answer any call
-  bool exclusive = false;        ///< at most one copy runs in the cluster
-  bool stateful = false;         ///< its data folder belongs to its machine, and to one process at a time
-  std::string entry;             ///< the file to run; empty: there is only one candidate
+  bool interchangeable = false;     ///< any copy can answer any call
+  bool exclusive = false;           ///< at most one copy runs in the cluster
+  bool stateful = false;            ///< its data folder belongs to its machine, and to one process at a time
+  bool asks_for_promotion = false;  ///< has `promote_late_calls = true`, which has no effect
+  std::string entry;                ///< the file to run; empty: there is only one candidate
   ReloadMode reload = ReloadMode::pause;
   Role role = Role::operator_;  ///< of the service's own identity
   std::string domain;           ///< empty: as declared by the service

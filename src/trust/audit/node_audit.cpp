@@ -135,9 +135,7 @@ bool NodeAudit::record_start(AuditedCall& call, std::move_only_function<void(boo
 
 void NodeAudit::record_call(AuditedCall call, std::move_only_function<void(bool)> done) {
   const bool is_recorded = starts_command_of_job(call) && call.id != 0 && call.outcome == "ok";
-  // A promoted call is a service's, although it names a user. It must neither use up the reserve nor get lost.
-  const bool is_counted = (call.id == 0 && has_identity_of_service(call) && log_->summarises()) ||
-                          (call.outcome == "promoted" && withholds_summaries(*this));
+  const bool is_counted = call.id == 0 && has_identity_of_service(call) && log_->summarises();
   if (is_counted) log_->count_call(record_of(call));
   if (is_recorded || is_counted || is_read_for_list(call)) {
     if (done) executor_->post([done = std::move(done)]() mutable { done(true); });

@@ -47,7 +47,6 @@ enum class ProblemCode : std::uint8_t {
   timer_failing,
   timer_overdue,
   task_crashed,
-  call_promoted,
   method_failing,
   limit_without_controller,
   copy_avoided,

@@ -158,13 +158,6 @@ constexpr ProblemType all[]{
      .names = &ProblemScope::service, .subject = "the task {1} has crashed",
      .text = "the task {1} has crashed, and is not restarted automatically",
      .meaning = "A background task of a service has ended with an error.", .remedy = remedy_read_log, .actions = repair_copy},
-    {.code = call_promoted, .name = "call_promoted", .kind = "method", .is_warning = true,
-     .names = &ProblemScope::service, .subject = "the method {1} has made a call that its caller may not make",
-     .text = "the method {1} has made a call that its caller may not make, with the service's identity after it had "
-             "returned; use as_service if that is intended, and set promote_late_calls = false in service.toml",
-     .meaning = "Work that outlived a method has used more rights than the method's caller has.",
-     .remedy = "Find the outcome `promoted` in `p2p_admin audit`. Use `as_service` where it is intended, and set "
-               "`promote_late_calls = false`."},
     {.code = method_failing, .name = "method_failing", .kind = "method", .is_warning = true,
      .names = &ProblemScope::service,
      .subject = "the method {1} has failed at least half of its calls in the last minute",

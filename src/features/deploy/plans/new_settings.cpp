@@ -35,6 +35,8 @@ constexpr std::pair<std::string_view, int> new_setting_keys[] = {
     {"promote_late_calls", late_calls_level},
     {"restart.if_unhealthy_for", unhealthy_restarts_level},
     {"stateful", stateful_level},
+    {"limits.threads", safe_defaults_level},
+    {"limits.stream_threads", safe_defaults_level},
     {"start=debug", late_calls_level}};
 
 bool has_setting(const TomlNode& table, std::string_view key) {

@@ -313,7 +313,8 @@ ExaminationResult examine_sources(const ExaminationRequest& request, const Servi
 }
 
 /// A C++ service with the settings of a process gets one, so that no limit is silently ignored.
-HostingResult<void> place_library(ServiceSettings& settings, ProcessSettings in_node) {
+HostingResult<void> place_library(ServiceSettings& settings) {
+  ProcessSettings in_node;
   in_node.isolation = settings.process.isolation;
   if (settings.process.own_process || settings.process == in_node) return {};
   if (settings.process.isolation == Isolation::shared)
@@ -329,6 +330,17 @@ HostingResult<void> place_library(ServiceSettings& settings, ProcessSettings in_
 ExaminationResult examine_program(const ExaminationRequest& request, const ServiceAccount& account,
                                   ServiceSettings settings, Snapshot files_so_far) {
   const FolderListing& listing = request.listing;
+  const ProcessSettings::Limits &limits = settings.process.limits, usual;
+  const bool sets_threads = limits.threads != usual.threads || limits.stream_threads != usual.stream_threads;
+  const auto refuse_threads = [&] {
+    return failed({"settings",
+                   "limits.threads and limits.stream_threads apply only to Python; remove them",
+                   settings.file,
+                   0,
+                   0,
+                   {}});
+  };
+  if (sets_threads && (settings.process.program || !settings.process.nodejs.empty())) return refuse_threads();
   if (settings.process.program)
     return examine_package(request, account, std::move(settings), files_so_far.files().front().bytes);
   if (!settings.process.command.empty())
@@ -341,10 +353,8 @@ ExaminationResult examine_program(const ExaminationRequest& request, const Servi
   if (!source) return failed(std::move(source.error()));
   if (source->kind == ServiceSource::Kind::python)
     return examine_script(request, account, source->kind, std::move(settings), std::move(files_so_far));
-  ProcessSettings allowed;
-  allowed.promotes_late_calls = settings.process.promotes_late_calls;
-  if (const HostingResult<void> placed = place_library(settings, allowed); !placed)
-    return failed(placed.error());
+  if (sets_threads) return refuse_threads();
+  if (const HostingResult<void> placed = place_library(settings); !placed) return failed(placed.error());
   const std::string misnamed = misnamed_files_text(listing.files);
   const std::string too_deep = folder_too_deep(listing.name, listing.files);
   if (source->kind == ServiceSource::Kind::none && !too_deep.empty())

@@ -129,7 +129,6 @@ HostInstance::Launcher make_launcher(const HostPaths& paths, const std::string& 
   launch.node = paths.node;
   launch.role = settings.role;
   launch.is_isolated = settings.process.asks_for_account();
-  launch.promotes_late_calls = settings.process.promotes_late_calls;
   launch.is_stateful = settings.stateful;
   launch.audit = paths.audit;
   launch.fence = std::move(fence);

@@ -1,4 +1,5 @@
-// Warnings about settings that were written below `[config]`. They are no errors, because `config` may have any keys.
+// Warnings about settings that have no effect. Those below `[config]` are no errors, because `config` may have any keys.
+// Stored packages have `promote_late_calls`, and must still run.
 #pragma once
 
 #include "framework/service_settings.hpp"
@@ -23,6 +24,10 @@ namespace p2p {
               (isolation == Value("account") || isolation == Value("auto") || isolation == Value("process") ||
                isolation == Value("in_process")),
           "isolation");
+  if (settings.asks_for_promotion)
+    warnings.emplace_back(
+        "`promote_late_calls = true` has no effect, because work that outlives its method keeps its caller's "
+        "rights; remove the line, and use spawn or as_service for work of the service itself");
   return warnings;
 }
 

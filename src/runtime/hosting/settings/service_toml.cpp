@@ -218,7 +218,7 @@ std::vector<std::string> variables(TomlReader& reader, const Node& node, const s
   return list;
 }
 
-constexpr std::int64_t max_limit = 1'000'000;
+constexpr std::int64_t max_limit = 1'000'000, max_threads = 10'000;
 constexpr Key<Process::Limits> limit_keys[] = {
     {"memory_mib",
      [](auto& r, auto& n, auto& p, auto& l) { l.memory_mib = r.integer(n, p, 0, 16 * max_limit); }},
@@ -228,6 +228,9 @@ constexpr Key<Process::Limits> limit_keys[] = {
     {"tasks", [](auto& r, auto& n, auto& p, auto& l) { l.tasks = r.integer(n, p, 0, max_limit); }},
     {"open_files", [](auto& r, auto& n, auto& p, auto& l) { l.open_files = r.integer(n, p, 0, max_limit); }},
     {"in_flight", [](auto& r, auto& n, auto& p, auto& l) { l.in_flight = r.integer(n, p, 0, max_limit); }},
+    {"threads", [](auto& r, auto& n, auto& p, auto& l) { l.threads = r.integer(n, p, 1, max_threads); }},
+    {"stream_threads",
+     [](auto& r, auto& n, auto& p, auto& l) { l.stream_threads = r.integer(n, p, 1, max_threads); }},
     {"hang_timeout", [](auto& r, auto& n, auto& p,
                         auto& l) { l.hang_timeout = duration_cast<milliseconds>(r.time(n, p, 0s, 24h)); }},
 };
@@ -291,8 +294,7 @@ constexpr Key<ServiceSettings> keys[] = {
     {"reload",
      [](auto& r, auto& n, auto& p, auto& s) { s.reload = static_cast<ReloadMode>(r.choice(n, p, reloads)); }},
     {"role", [](auto& r, auto& n, auto& p, auto& s) { s.role = role(r, n, p); }},
-    {"promote_late_calls",
-     [](auto& r, auto& n, auto& p, auto& s) { s.process.promotes_late_calls = r.flag(n, p); }},
+    {"promote_late_calls", [](auto& r, auto& n, auto& p, auto& s) { s.asks_for_promotion = r.flag(n, p); }},
     {"domain", [](auto& r, auto& n, auto& p, auto& s) { s.domain = r.word(n, p).substr(0, 64); }},
     {"command", [](auto& r, auto& n, auto& p, auto& s) { s.process.command = r.words(n, p); }},
     {"program", &read_program},

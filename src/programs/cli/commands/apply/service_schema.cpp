@@ -85,6 +85,8 @@ Value limits() {
        {"tasks", number(0, million, "The number of processes and threads, under its own account")},
        {"open_files", number(0, million, "The number of open files")},
        {"in_flight", number(0, million, "The number of concurrent calls")},
+       {"threads", number(1, 10'000, "Python's threads for plain methods and run_blocking")},
+       {"stream_threads", number(1, 10'000, "Python's threads for plain generators, one for each")},
        {"hang_timeout", duration("The process is terminated if it does not respond for this long")}});
 }
 
@@ -106,8 +108,7 @@ Value file() {
        {"start", choice({"auto", "manual", "debug"}, "With manual or debug, you start the process yourself")},
        {"reload", choice({"overlap", "stop-first", "manual", "pause"}, "How a version replaces the old one")},
        {"role", role("The role of the service's own identity")},
-       {"promote_late_calls",
-        flag("Work that outlives a successful method calls with the service's identity")},
+       {"promote_late_calls", flag("Has no effect; remove it")},
        {"domain", word("A group name in the service's description")},
        {"command", texts("The program and arguments of a service in another language")},
        {"program", program()},
