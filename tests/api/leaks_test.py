@@ -44,6 +44,10 @@ PYTHON = """
         return Stored("ann")
 
     @method()
+    def store(self) -> User:
+        return {"name": "ann", "password_hash": "hash", "error": "full"}
+
+    @method()
     async def caught(self) -> bool:
         try:
             await self.proxy.py.crash()
@@ -75,8 +79,10 @@ PYTHON = """
 """
 NODEJS = f"""const {{ BaseService, Errc, RpcError }} = require('p2p-admin-service');
 const open = {{ public: true, role: 'viewer' }};
+const user = {{ ...open, result: {{ properties: {{ name: {{}} }} }} }};
 module.exports = class Run extends BaseService {{
-  static methods = {{ crash: open, refuse: open, user: {{ ...open, result: {{ properties: {{ name: {{}} }} }} }} }};
+  static methods = {{ crash: open, refuse: open, user, store: user }};
+  store() {{ return {{ name: 'ann', password_hash: 'hash', error: 'full' }}; }}
   crash({{ how }}) {{ throw how ? {SQL!r} : new Error({SQL!r}); }}
   refuse() {{ throw new RpcError(Errc.method_failed, 'the card was declined'); }}
   user() {{ return {{ name: 'ann', password_hash: 'hash' }}; }}
@@ -98,6 +104,7 @@ class Run : public BaseService {
 };
 EXPORT_SERVICE(Run)
 """ % SQL
+FAILED_IF = 'methods.store.failed_if = "error"\n'
 SERVICES = ["py", "cpp", *(["js"] if shutil.which("node") else [])]
 
 
@@ -108,10 +115,10 @@ class Leaks(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.folders, own = (cls.enterClassContext(contextlib.closing(Folders())) for _ in range(2))
         cls.folders.put("front", python_service())
-        own.put("py", python_service(PYTHON, BEFORE, '[events]\n"py.sold" = "take"\n[health]\ninterval = "1s"\n'))
+        own.put("py", python_service(PYTHON, BEFORE, FAILED_IF + '[events]\n"py.sold" = "take"\n[health]\ninterval = "1s"\n'))
         own.put("cpp", {"main.cpp": CPP})
         if "js" in SERVICES:
-            own.put("js", {"main.js": NODEJS, "service.toml": 'nodejs = "node"\n'})
+            own.put("js", {"main.js": NODEJS, "service.toml": FAILED_IF + 'nodejs = "node"\n'})
         cls.near = cls.enterClassContext(contextlib.closing(Node("coordinator", folders=cls.folders)))
         flags = ["--coord", f"{LOOP}:{cls.near.port}", "--state-dir", cls.folders.state, "--services-dir", own.services]
         cls.far = cls.enterClassContext(contextlib.closing(Node("worker", folders=cls.folders, flags=False, args=flags)))
@@ -184,6 +191,10 @@ class Leaks(unittest.TestCase):
     def test_a_result_has_only_its_declared_fields(self) -> None:
         for service in SERVICES:
             self.assertEqual(self.near.call(f"{service}/user", role="viewer"), {"name": "ann"}, service)
+
+    def test_the_member_that_service_toml_names_in_failed_if_is_kept(self) -> None:
+        for service in set(SERVICES) - {"cpp"}:
+            self.assertEqual(self.near.rpc(f"{service}/store").json["result"], {"name": "ann", "error": "full"})
 
     def test_the_audit_log_masks_secrets_by_their_names(self) -> None:
         options = {"hosts": [{"apiKey": "hunter2", "key": "colour"}]}

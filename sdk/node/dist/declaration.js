@@ -72,7 +72,7 @@ class Declaration {
         (0, options_1.check_options)(`methods.${name}`, options, OPTIONS);
         try {
             this.#check(name, options);
-            return { options, validate: options.params && (0, validation_1.validator)(options.params), trim: (0, declared_result_1.trimmer)(options.result, options.failed_if) };
+            return { options, validate: options.params && (0, validation_1.validator)(options.params), trim: (0, declared_result_1.trimmer)(options.result) };
         }
         catch (error) {
             throw new TypeError(`methods.${name}: ${error.message}`);

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.trimmer = trimmer;
+exports.keeping_failure = keeping_failure;
 // Trims a result to the members that its schema declares, so that a subclass or a database's row cannot add any. It checks
 // nothing else. A value without other members is not copied.
 const node_util_1 = require("node:util");
@@ -8,16 +9,20 @@ const validation_1 = require("./validation");
 const value_rules_1 = require("./value_rules");
 const values_1 = require("./values");
 const MOST_LEVELS = 64; // beyond what can be sent
-/** Undefined for a schema that restricts no object's members. The member that `failed_if` names is always kept. */
-function trimmer(schema, failed_if) {
+/** Undefined for a schema that restricts no object's members. */
+function trimmer(schema) {
     if (!schema || !/"(properties|patternProperties|additionalProperties)":/.test(JSON.stringify(schema)))
         return undefined;
     const shape = new Shapes(schema).of([[schema]]);
-    if (typeof failed_if !== 'string')
-        return (value) => shape.trim(value, MOST_LEVELS);
+    return (value) => shape.trim(value, MOST_LEVELS);
+}
+/** Also keeps the member that `failed_if` names, or a failure would count as a success. */
+function keeping_failure(trim, failed_if) {
+    if (!trim || typeof failed_if !== 'string')
+        return trim;
     const member = failed_if.replace(/^!/, '');
     return (value) => {
-        const trimmed = shape.trim(value, MOST_LEVELS);
+        const trimmed = trim(value);
         return (0, values_1.is_object)(value) && (0, values_1.is_object)(trimmed) && !(member in trimmed) ? { ...trimmed, [member]: value[member] } : trimmed;
     };
 }

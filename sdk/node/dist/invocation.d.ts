@@ -10,6 +10,8 @@ export interface Invoke {
     caller?: Caller;
     /** The result is cached for all callers. */
     shared?: boolean;
+    /** The rule in force, which service.toml may have set. */
+    failed_if?: string;
     ticket?: number;
     limited?: boolean;
     deadline_ms?: number;
@@ -23,6 +25,7 @@ export declare class Invocation extends Scope {
     trim: Trim | undefined;
     constructor(peer: Peer, id: number, asked: Invoke);
     get method(): string;
+    get failed_if(): string | undefined;
     get args(): unknown;
     get deadline_ms(): number | undefined;
     /** Whether its method has a max_concurrency. */

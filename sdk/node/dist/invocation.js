@@ -33,6 +33,9 @@ class Invocation extends scope_1.Scope {
     get method() {
         return this.#asked.method;
     }
+    get failed_if() {
+        return this.#asked.failed_if;
+    }
     get args() {
         return this.#asked.args ?? {};
     }

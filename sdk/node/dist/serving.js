@@ -5,6 +5,7 @@ exports.Serving = void 0;
 // The node counts a call against max_concurrency until its method's promise has settled.
 // A method that returns a plain value costs no promise.
 const clock_1 = require("./clock");
+const declared_result_1 = require("./declared_result");
 const errors_1 = require("./errors");
 const failure_1 = require("./failure");
 const invocation_1 = require("./invocation");
@@ -63,7 +64,7 @@ class Serving {
         if (!method)
             throw new errors_1.RpcError(errors_1.Errc.method_not_found, `no method ${name}`);
         method.validate?.(args);
-        call.trim = method.trim;
+        call.trim = (0, declared_result_1.keeping_failure)(method.trim, call.failed_if ?? method.options.failed_if);
         const own = this.service[name]; // may be data of the same name
         const body = typeof own === 'function' ? own : this.declaration.kind.prototype[name];
         if (typeof body !== 'function')

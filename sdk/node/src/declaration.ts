@@ -82,7 +82,7 @@ export class Declaration {
     check_options(`methods.${name}`, options, OPTIONS);
     try {
       this.#check(name, options);
-      return { options, validate: options.params && validator(options.params), trim: trimmer(options.result, options.failed_if) };
+      return { options, validate: options.params && validator(options.params), trim: trimmer(options.result) };
     } catch (error) {
       throw new TypeError(`methods.${name}: ${(error as Error).message}`);
     }

@@ -14,14 +14,19 @@ const MOST_LEVELS = 64; // beyond what can be sent
 /** Schemas that all apply to a value. `anyOf` and `oneOf` give a schema several such variants. */
 type Variant = Untyped[];
 
-/** Undefined for a schema that restricts no object's members. The member that `failed_if` names is always kept. */
-export function trimmer(schema: Schema | undefined, failed_if?: string): Trim | undefined {
+/** Undefined for a schema that restricts no object's members. */
+export function trimmer(schema: Schema | undefined): Trim | undefined {
   if (!schema || !/"(properties|patternProperties|additionalProperties)":/.test(JSON.stringify(schema))) return undefined;
   const shape = new Shapes(schema).of([[schema]]);
-  if (typeof failed_if !== 'string') return (value) => shape.trim(value, MOST_LEVELS);
+  return (value) => shape.trim(value, MOST_LEVELS);
+}
+
+/** Also keeps the member that `failed_if` names, or a failure would count as a success. */
+export function keeping_failure(trim: Trim | undefined, failed_if: string | undefined): Trim | undefined {
+  if (!trim || typeof failed_if !== 'string') return trim;
   const member = failed_if.replace(/^!/, '');
   return (value) => {
-    const trimmed = shape.trim(value, MOST_LEVELS);
+    const trimmed = trim(value);
     return is_object(value) && is_object(trimmed) && !(member in trimmed) ? { ...trimmed, [member]: value[member] } : trimmed;
   };
 }

@@ -20,6 +20,8 @@ export interface Invoke {
   caller?: Caller;
   /** The result is cached for all callers. */
   shared?: boolean;
+  /** The rule in force, which service.toml may have set. */
+  failed_if?: string;
   ticket?: number;
   limited?: boolean;
   deadline_ms?: number;
@@ -50,6 +52,10 @@ export class Invocation extends Scope {
 
   get method(): string {
     return this.#asked.method;
+  }
+
+  get failed_if(): string | undefined {
+    return this.#asked.failed_if;
   }
 
   get args(): unknown {

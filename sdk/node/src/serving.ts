@@ -3,6 +3,7 @@
 // A method that returns a plain value costs no promise.
 import { Condition } from './clock';
 import type { Declaration } from './declaration';
+import { keeping_failure } from './declared_result';
 import { Errc, RpcError } from './errors';
 import { is_cancellation } from './failure';
 import { Invocation, type Invoke } from './invocation';
@@ -61,7 +62,7 @@ export class Serving {
     const method = this.declaration.methods.get(name);
     if (!method) throw new RpcError(Errc.method_not_found, `no method ${name}`);
     method.validate?.(args);
-    call.trim = method.trim;
+    call.trim = keeping_failure(method.trim, call.failed_if ?? method.options.failed_if);
     const own = this.service[name]; // may be data of the same name
     const body = typeof own === 'function' ? own : this.declaration.kind.prototype[name];
     if (typeof body !== 'function') throw new TypeError(`${name} is declared in static methods, but is not a function`);

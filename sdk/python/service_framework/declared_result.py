@@ -11,11 +11,13 @@ import dataclasses
 import enum
 import inspect
 import itertools
+import sys
 import types
 from typing import Annotated, Any, Callable, Literal, NamedTuple, Optional, TypeVar, Union, get_args, get_origin
 
+from .call_context import current
 from .hints import field_hints
-from .late_name import LateName, late_name
+from .late_name import LateName, late_name, with_late_names
 from .legacy import is_legacy
 from .model import as_declared_model, is_model, model_as_json, model_hints
 from .object_form import has_members, members_of
@@ -31,11 +33,12 @@ def trimmer(hint: Any) -> Optional[Trim]:
     return _Trimmers().of(hint)
 
 
-def keeping(member: str, trim: Trim) -> Trim:
-    """Also keeps this member of the result. Without the one that `failed_if` names, a failure would count as a success."""
+def keeping_failure(declared_rule: str, trim: Trim) -> Trim:
+    """Also keeps the member that `failed_if` names, or a failure would count as a success. service.toml can replace the rule."""
     def trim_others(value: Any) -> Any:
         trimmed = trim(value)
-        if type(trimmed) is not dict or member in trimmed:
+        member = current.get()._asked.get("failed_if", declared_rule).lstrip("!")
+        if not member or type(trimmed) is not dict or member in trimmed:
             return trimmed
         members = _members(value)
         has_member = isinstance(members, collections.abc.Mapping) and member in members
@@ -98,7 +101,8 @@ def _fields(hint: Any) -> Optional[dict[str, Any]]:
     try:
         hints = field_hints(hint)
     except (NameError, TypeError):  # it names a type that only type checkers import
-        hints = {name: one for base in reversed(kind.__mro__) for name, one in getattr(base, "__annotations__", {}).items()}
+        hints = {name: with_late_names(one, getattr(sys.modules.get(base.__module__), "__dict__", {}))
+                 for base in reversed(kind.__mro__) for name, one in getattr(base, "__annotations__", {}).items()}
     return {name: hints.get(name, Any) for name in names}
 
 

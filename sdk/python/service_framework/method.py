@@ -11,7 +11,7 @@ import types
 from typing import Any, Callable, get_args, get_origin, get_type_hints
 
 from .declaration import BadDeclaration, Options, declared_methods
-from .declared_result import keeping, trimmer
+from .declared_result import keeping_failure, trimmer
 from .hints import signature, unresolved_hints
 from .late_name import with_late_names
 from .legacy import is_legacy
@@ -43,8 +43,8 @@ class Method:
         except (TypeError, NameError) as wrong:
             raise BadDeclaration(f"{name}: {wrong}", *_place(made_by)) from wrong
         self.description = {"name": name, **options, "params": self.parameters.schema, **result}
-        if trim and "failed_if" in options:
-            trim = keeping(options["failed_if"].lstrip("!"), trim)
+        if trim and not self.is_stream:
+            trim = keeping_failure(options.get("failed_if", ""), trim)
         if trim:
             self.function = trimmed(function, trim, self.is_async, self.is_stream)
 

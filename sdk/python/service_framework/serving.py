@@ -101,7 +101,10 @@ class Serving:
             return self._loop.create_task(call.items.send_from_thread(start, self._stream_threads))
         if method.is_async:
             return start_eagerly(self._loop, self._run(id, call, method, arguments))
-        return self._threads.run(self._run_in_thread, id, call, method, arguments)
+        try:
+            return self._threads.run(self._run_in_thread, id, call, method, arguments)
+        except RpcError as refusal:  # unlike one that the method meets, it leaves no doubt that nothing has run
+            raise RpcError(refusal.code, refusal.message, {"retry_after": 1}) from None
 
     def _run_in_thread(self, id: int, call: Call, method: Method, arguments: dict[str, Any]) -> Any:
         if self._node.connection.room.is_full:

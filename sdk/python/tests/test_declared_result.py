@@ -15,6 +15,8 @@ from service_framework.sendable import sendable
 from service_framework.testing import ServiceHarness
 
 if TYPE_CHECKING:
+    from pstats import FunctionProfile
+
     import models
 try:
     import pydantic
@@ -110,7 +112,7 @@ class Trimming(Case):
         self.assertIs(trimmer(List[Row])(rows), rows)
 
 
-@unittest.skipUnless(pydantic, "pydantic is not installed")
+@unittest.skipUnless(pydantic, "needs pydantic")
 class Models(Case):
     def test_models_of_both_versions_are_trimmed(self) -> None:
         for library in {pydantic, getattr(pydantic, "v1", pydantic)}:
@@ -133,7 +135,7 @@ class Models(Case):
                        (Optional[List[Public]], [ann], [shown]), (Row, Private(Name="ann"), {}),
                        (Team, Team(members=[ann], lead=ann), {"members": [shown], "lead": shown}))
 
-    @unittest.skipUnless(hasattr(pydantic, "RootModel"), "pydantic 1 is installed")
+    @unittest.skipUnless(hasattr(pydantic, "RootModel"), "needs pydantic 2")
     def test_generic_root_and_open_models(self) -> None:
         class Public(pydantic.BaseModel):
             name: str
@@ -170,6 +172,10 @@ class Run(BaseService):
     async def late(self) -> "list[models.User]":
         return [ANN]
 
+    @service_method
+    async def late_row(self) -> "FunctionProfile":
+        return {"ncalls": "1", "password_hash": "secret"}
+
     @service_method(stream=True)
     def items(self) -> Iterator[User]:
         yield ANN
@@ -196,6 +202,7 @@ class InTheKit(unittest.TestCase):
                 self.assertEqual(users.call(method), SHOWN, method)
             for method in ("late", "items", "async_items"):
                 self.assertEqual(users.call(method), [SHOWN], method)
+            self.assertEqual(users.call("late_row"), {"ncalls": "1"})
             self.assertEqual(users.call("failing"), {**SHOWN, "error": "full"})
             with self.assertRaisesRegex(RpcError, "nested more than 60 levels"):
                 users.call("cycle")

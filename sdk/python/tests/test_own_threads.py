@@ -131,7 +131,7 @@ class InTheKit(unittest.TestCase):
             self.assertEqual(books.call("threads_of", mark=1), 1)
             self.assertEqual(books.call("user_in_own_pool"), "")
 
-    @unittest.skipUnless(sys.version_info >= (3, 11), "needs tomllib")
+    @unittest.skipUnless(sys.version_info >= (3, 11), "this Python cannot read TOML")
     def test_the_size_of_the_pool_is_that_of_service_toml(self):
         with self.harness("limits.threads = 9") as books:
             self.assertGreaterEqual(books.call("meet", count=9), 9)

@@ -44,7 +44,7 @@ class SharedResults(unittest.TestCase):
     def test_the_declaration_decides(self) -> None:
         self.assertEqual(self.refused(""), ["shared"])
 
-    @unittest.skipIf(sys.version_info < (3, 11), "needs tomllib")
+    @unittest.skipIf(sys.version_info < (3, 11), "this Python cannot read TOML")
     def test_service_toml_overrides_it(self) -> None:
         toml = '[methods]\nplain.cache_ttl = "30s"\nshared.cache_ttl = "0s"\nmine.cache_scope = "cluster"\n'
         self.assertEqual(self.refused(toml), ["plain", "mine"])

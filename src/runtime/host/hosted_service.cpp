@@ -28,10 +28,16 @@ void add_overrides(const Generation& generation, Value& params) {
 }
 
 /// The same for the calls of initialize() and of timers, which may precede the first `invoke`.
-Value overridden_limits(const MethodOverrides& settings) {
+Value overrides_at_start(const MethodOverrides& settings) {
   Value overrides = Value::object();
-  for (const auto& [method, options] : settings)
-    if (options.max_concurrency) overrides.set(method, Value{{"max_concurrency", *options.max_concurrency}});
+  for (const auto& [method, given] : settings) {
+    Value options;
+    if (given.role) options.set("role", role_name(*given.role));
+    if (given.max_concurrency) options.set("max_concurrency", *given.max_concurrency);
+    if (given.cache_ttl_ns) options.set("cache_ttl_ns", *given.cache_ttl_ns);
+    if (given.cache_scope) options.set("cache_scope", *given.cache_scope);
+    if (!options.is_null()) overrides.set(method, std::move(options));
+  }
   return overrides;
 }
 
@@ -53,6 +59,7 @@ Value invoke_params(ServiceHost& host, const std::string& method, Value argument
   if (std::string state = context.tracestate(); !state.empty()) params.set("tracestate", std::move(state));
   if (record == nullptr || record->method == nullptr) return params;
   if (record->method->limiter != nullptr) params.set("limited", true);
+  if (record->method->can_report_failure) params.set("failed_if", record->method->failed_if);
   if (host.language() == "cpp") add_overrides(*record->method->generation, params);
   return params;
 }
@@ -125,7 +132,7 @@ Task<Value> HostedService::greet(Value more) {
                  {"config", config},
                  {"log_level", runtime().log_enabled(LogSeverity::debug) ? "debug" : "info"},
                  {"state", std::move(state_)}};
-  response.set("overrides", overridden_limits(initial_overrides));
+  response.set("overrides", overrides_at_start(initial_overrides));
   for (auto& [name, value] : more.make_object()) response.set(name, std::move(value));
   call.respond_to_hello(std::move(response));
   while (!call.is_done()) co_await call.next_event();
