@@ -59,6 +59,10 @@ class Hosting(AccountCase):
         self.assertIn("p2p_admin-services/notes@8001/lines", self.lines("p2p_admin backup - | tar -tz"))
 
         self.call("notes.append", text="own")
+        for attempt in "first", "second":
+            self.install("notes", SHARED, {"main.py": FAILING.replace("not today", f"{attempt} return")})
+            self.reports("notes", f"{attempt} return")
+        self.assertEqual(self.ctl.read(f"{old['data']}.outdated/lines").split(), ["one", "two", "stopped"])
         self.install("notes", SHARED, version=3)
         self.assertEqual(self.runs("notes", 3)["data"], old["data"])
         self.assertEqual(self.shell("notes", "cd $DATA && echo shared >>lines && tail -n 2 lines").split(), ["own", "shared"])

@@ -9,7 +9,7 @@ import unittest
 from testbed.systemd.accounts import NODE, PROBE, AccountCase
 from testbed.systemd.machines import wait_for
 
-SERVICES = "/etc/p2p_admin/services"
+SERVICES, STATE = "/etc/p2p_admin/services", "/var/lib/p2p_admin/nodes/8001"
 OUTSIDE = ("systemd-run --unit earlier --uid p2p_admin --service-type notify --working-directory /etc/p2p_admin "
            "-E XDG_STATE_HOME=/var/lib -E HOME=/var/cache/p2p_admin p2p_admin coordinator")
 # Both work only under the node's account.
@@ -40,7 +40,7 @@ class Inherited(AccountCase):
             else:
                 cls.roll_out(name)
             wait_for(name, lambda: cls.call(f"{name}.append", text="before"))
-        cls.ctl.run(f"systemctl stop earlier && rm /var/lib/p2p_admin/nodes/8001/inherited-accounts && systemctl start {NODE}")
+        cls.ctl.run(f"systemctl stop earlier && rm {STATE}/inherited-accounts && systemctl start {NODE}")
 
     def deploy_again(self, name, code=0, folder="/root"):
         return self.ctl.run(f"p2p_admin deploy {folder}/{name} --yes --healthy-for 1s 2>&1", code=code, seconds=300).out
@@ -109,6 +109,15 @@ class Inherited(AccountCase):
         wait_for("the removal", lambda: not self.ctl.succeeds("p2p_admin services removed"))
         self.ctl.run(f"cp -a /root/removed {SERVICES}")
         self.assert_has_own("removed")
+
+    def test_a_state_from_before_the_upgrade_gives_no_later_service_the_nodes_account(self):
+        self.write("later", "")
+        self.roll_out("later")
+        self.call("later.append", text="before")
+        self.ctl.run(f"systemctl stop {NODE} && cd {STATE} && mv inherited-accounts /root && rm -r accounts/later data/later")
+        self.addCleanup(self.ctl.run, f"systemctl stop {NODE} && mv /root/inherited-accounts {STATE} && systemctl start {NODE}")
+        self.ctl.run(f"systemctl start {NODE}")
+        self.assert_has_own("later")
 
     def test_a_folder_stays_if_its_first_deployment_fails(self):
         self.deploy_again("adopted", code=7)

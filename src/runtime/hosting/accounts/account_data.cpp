@@ -49,11 +49,13 @@ echo "$1" >"$2/copy"; sync "$2/copy" "$2"
 shift 2; exec "$@")script";
 
 /// Argument: DATA. What the folder had from before the service got its account is kept, in case the account has lost it.
+/// While DATA.returning exists, the folder has only the copy of an earlier attempt, which must not take that place.
 constexpr const char* return_script = R"script(set -e
 remove() { if [ -e "$1" ]; then chmod -R u+rwX "$1"; rm -r "$1"; fi; }
 remove "$1.new"; mkdir -p "$1" "$1.new"
 tar -xpf - --no-same-owner --no-overwrite-dir -C "$1.new" || { remove "$1.new"; exit 1; }
-if [ -z "$(ls -A "$1")" ]; then rmdir "$1"; else remove "$1.outdated"; mv -T "$1" "$1.outdated"; fi
+if [ -e "$1.returning" ] || [ -z "$(ls -A "$1")" ]; then remove "$1"; else remove "$1.outdated"; mv -T "$1" "$1.outdated"; fi
+touch "$1.returning"
 mv -T "$1.new" "$1"
 sync -f "$1")script";
 
@@ -162,6 +164,25 @@ Task<> copy_data(AccountChange change, detail::Runtime& runtime, std::string wha
     throw std::runtime_error(what + " failed: " + error);
 }
 
+struct DataSize {
+  std::int64_t files = 0, bytes = 0;
+
+  [[nodiscard]] std::chrono::milliseconds time_to_copy() const {
+    return least_copy_time + files * copy_time_per_file + (bytes >> 20) * copy_time_per_mib;
+  }
+};
+
+DataSize size_of_data(const std::string& folder) {
+  DataSize size;
+  std::error_code error;  // an estimate is enough, and tar reports what it cannot read
+  for (fs::recursive_directory_iterator it(folder, error), end; !error && it != end; it.increment(error)) {
+    ++size.files;
+    if (struct stat facts{}; ::lstat(it->path().c_str(), &facts) == 0)
+      size.bytes += facts.st_blocks * S_BLKSIZE;
+  }
+  return size;
+}
+
 void warn_of_other_ports(const AccountChange& change) {
   std::error_code error;
   for (fs::directory_iterator node(fs::path(change.policy.folder).parent_path(), error), end;
@@ -187,16 +208,16 @@ HostingResult<std::chrono::milliseconds> time_for_copy(const AccountRecord& reco
   for (const std::string tool : {"tar", "find", "flock"})
     if (::access(("/usr/bin/" + tool).c_str(), X_OK) != 0 && ::access(("/bin/" + tool).c_str(), X_OK) != 0)
       return refuse("the program " + tool + " is missing; install it, and reload the service");
-  std::int64_t files = 0, bytes = 0;
-  std::error_code error;  // an estimate is enough, and tar reports what it cannot read
-  for (fs::recursive_directory_iterator it(folder, error), end; !error && it != end; it.increment(error)) {
-    ++files;
-    if (struct stat facts{}; ::lstat(it->path().c_str(), &facts) == 0) bytes += facts.st_blocks * S_BLKSIZE;
-  }
-  // The archive and the copy; a repeated copy replaces the previous one.
-  const auto needed = static_cast<std::uint64_t>(record.is_copying() ? bytes : 2 * bytes);
+  // The copy stays, and a rollback needs an archive and another copy. A repeated copy replaces the previous one.
+  const DataSize size = size_of_data(folder);
+  const auto needed = static_cast<std::uint64_t>((record.is_copying() ? 2 : 3) * size.bytes);
   if (const std::string trouble = disk_error(folder, needed); !trouble.empty()) return refuse(trouble);
-  return least_copy_time + files * copy_time_per_file + (bytes >> 20) * copy_time_per_mib;
+  return size.time_to_copy();
+}
+
+std::chrono::milliseconds time_for_return(const AccountRecord& record) {
+  constexpr std::chrono::minutes for_growth{10};
+  return size_of_data(record.old_data()).time_to_copy() + for_growth;
 }
 
 Task<> start_in_own_account(AccountChange change, detail::Runtime& runtime, Task<> initialize) {
@@ -235,6 +256,7 @@ Task<> start_in_node_account(AccountChange change, detail::Runtime& runtime, Tas
   co_await std::move(initialize);
   if (!is_needed) co_return;
   if (auto retired = record.retire(copy); !retired) throw std::runtime_error(retired.error().message());
+  ::unlink((record.old_data() + ".returning").c_str());
 }
 
 }  // namespace p2p

@@ -17,8 +17,8 @@ namespace p2p {
 /// How much longer the first start under its own account may take; zero if there is nothing to copy. Fails if the copy cannot
 /// succeed, so that the old version is not stopped for it. Run it on the pool.
 [[nodiscard]] HostingResult<std::chrono::milliseconds> time_for_copy(const AccountRecord& record);
-/// The same for a return to the node's account. The node cannot see how much data the service's account has.
-inline constexpr std::chrono::minutes time_for_return{10};
+/// The same for a return to the node's account. The node cannot see the data, so it goes by the outdated folder.
+[[nodiscard]] std::chrono::milliseconds time_for_return(const AccountRecord& record);
 
 struct AccountChange {
   Loop& loop;

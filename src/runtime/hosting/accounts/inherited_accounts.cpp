@@ -27,11 +27,18 @@ bool has_chosen_node_account(const std::string& services_dir, const std::string&
   return settings && settings->process.isolation == Isolation::shared;
 }
 
+/// A backup from before the upgrade has no record of the accounts that services have got since. Their folders are still there.
+bool has_had_own_account(const AccountPolicy& policy, const std::string& service) {
+  const AccountRecord record(policy, service);
+  return record.exists() ||
+         (::access(record.own_data().c_str(), F_OK) == 0 && ::access(record.old_data().c_str(), F_OK) != 0);
+}
+
 std::string survey_inherited_accounts(const AccountPolicy& policy) {
   const UniqueFd services = open_folder(policy.services_dir);
   std::string text;
   for (const FolderListing& folder : list_services(policy.services_dir).folders) {
-    if (!folder.has_program() || AccountRecord(policy, folder.name).exists() ||
+    if (!folder.has_program() || has_had_own_account(policy, folder.name) ||
         has_chosen_node_account(policy.services_dir, folder.name))
       continue;
     text += fmt::format("{} {}\n", folder.name, installed_version(policy.services_dir, folder.name));
@@ -84,11 +91,10 @@ bool InheritedAccounts::begin_renewal(const std::string& service, const std::str
 }
 
 void InheritedAccounts::confirm_renewal(const std::string& service) {
+  if (!is_being_renewed(service)) return;
   const std::scoped_lock lock(mutex_);
-  const std::size_t before = versions_.size();
-  for (auto at = versions_.lower_bound({service, ""}); at != versions_.end() && at->first.first == service;)
-    at = at->second == State::renewed ? versions_.erase(at) : std::next(at);
-  if (versions_.size() != before) save();
+  std::erase_if(versions_, [&](const auto& entry) { return entry.first.first == service; });
+  save();
 }
 
 bool InheritedAccounts::undo_renewal(const std::string& service) {

@@ -35,7 +35,7 @@ class InheritedAccounts {
 
   /// A rollout brings this version, so it gets its own account for now. False if it had no other.
   bool begin_renewal(const std::string& service, const std::string& version);
-  /// The rollout has succeeded.
+  /// The rollout has succeeded. If it has renewed a version, the earlier ones no longer get the node's account either.
   void confirm_renewal(const std::string& service);
   /// The rollout is being rolled back. False if it had renewed nothing.
   bool undo_renewal(const std::string& service);

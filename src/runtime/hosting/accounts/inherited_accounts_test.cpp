@@ -23,7 +23,7 @@ TEST(InheritedAccounts, a_renewal_counts_until_it_is_undone_and_for_good_once_it
   inherited.confirm_renewal("shop");
   EXPECT_FALSE(inherited.undo_renewal("shop"));
   EXPECT_FALSE(inherited.keeps_account("shop", "one"));
-  EXPECT_TRUE(inherited.keeps_account("shop", "zero"));
+  EXPECT_FALSE(inherited.keeps_account("shop", "zero"));
   EXPECT_TRUE(inherited.keeps_account("shopping", "one"));
 }
 

@@ -444,7 +444,8 @@ ExaminationResult examine_all(ExaminationRequest request) {
     if (!time) return failed(time.error());
     settings.start += *time;
   }
-  if (account->choice.returns_data) settings.start += time_for_return;
+  if (account->choice.returns_data)
+    settings.start += time_for_return(AccountRecord(request.accounts, listing.name, request.known_name));
   // Its unit has a copy of the folder, so it sees other files than code only after a new start.
   if (account->digest() != request.known_package) request.known_code.clear();
   return with_account(examine_program(request, *account, std::move(settings), std::move(files_so_far)),
