@@ -64,6 +64,13 @@ class AccountsBackup(AccountCase):
         self.assertIn(f"{SHOP}: not restored", ctl.run("p2p_admin restore /tmp/partial.tar.gz").err)
         self.assertEqual(ctl.read(f"{SHOP}/lines"), "later\n")
 
+    def test_a_file_that_is_shortened_meanwhile_does_not_cost_the_keys(self):
+        self.shell("shop", "head -c 40M /dev/urandom >$DATA/log")
+        slowly = f"{{ head -c 8M; truncate -s 0 {SHOP}/log; cat; }} >/root/short.tar.gz"
+        self.assertIn("was shortened", self.ctl.run(f"set -o pipefail; p2p_admin backup - | {slowly}", code=7).err)
+        self.assertIn("p2p_admin/tls/ca.key", self.ctl.run("tar -tf /root/short.tar.gz").out)
+        self.assertIn("incomplete", self.ctl.run("p2p_admin restore --dry-run /root/short.tar.gz", code=7).err)
+
     def test_a_rebuilt_machine_gives_the_data_to_a_new_account(self):
         ctl, before = self.ctl, self.call("shop.about")
         ctl.run(f"p2p_admin backup /root/rebuild.tar.gz && systemctl stop {NODE} 'p2p-admin-service-*'")

@@ -211,11 +211,19 @@ class TarWriter {
       const Result<std::string> piece =
           read_at(file, at, std::min(copy_piece_bytes, entry.size - at), source);
       if (!piece) return fail(piece.error());
-      if (piece->empty())
-        return fail(Errc::unavailable, source + ": was shortened while it was copied; try again");
+      if (piece->empty()) return end_shortened(source);
       if (auto added = data(*piece); !added) return added;
       at += piece->size();
     }
+    return {};
+  }
+
+  /// libarchive fills the rest of an entry with zeros.
+  Result<void> end_shortened(const std::string& source) {
+    if (!folder_.starts_with(accounts_folder))
+      return fail(Errc::unavailable, source + ": was shortened while it was copied; try again");
+    written_.lost_accounts.emplace(launcher::state_root + folder_.substr(folder_.rfind('/')),
+                                   shown_name(source) + " was shortened while it was copied");
     return {};
   }
 
