@@ -16,6 +16,9 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
     SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")   # all that ran passed, some did not run
 endforeach()
+add_test(NAME api.free_threaded_python COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/python_threads_test.py FreeThreaded)
+set_tests_properties(api.free_threaded_python PROPERTIES LABELS api TIMEOUT 900 ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"
+  SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
 set_tests_properties(api.cluster_join api.stop PROPERTIES RESOURCE_LOCK port_8001)   # as `demo`
 # A node with several loops: under ThreadSanitizer as well.
 set_tests_properties(api.threads api.threads_reload api.watchdog api.cache_loops PROPERTIES LABELS "api;threads")

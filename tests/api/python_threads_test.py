@@ -1,17 +1,13 @@
-"""The threads of a Python service on a real node.
-
-P2P_FREE_THREADED_PYTHON names a free-threaded Python, unless python3.14t is on the PATH.
-"""
+"""The threads of a Python service on a real node."""
 
 import concurrent.futures
-import os
 import shutil
 import unittest
 
-from testbed.local.node import Node
+from testbed.conda import conda_program
+from testbed.local.node import PROGRAM, Node
 from testbed.wire import until
 
-FREE_THREADED = os.environ.get("P2P_FREE_THREADED_PYTHON") or shutil.which("python3.14t")
 BOOKS = """
 import asyncio, concurrent.futures, sqlite3, threading
 from service_framework import BaseService, context, service_method
@@ -65,7 +61,7 @@ class Run(BaseService):
 """
 
 
-class Threads(unittest.TestCase):
+class BooksCase(unittest.TestCase):
     def check(self, settings):
         node = Node(services={"books": {"main.py": BOOKS, "service.toml": settings + "limits.threads = 6\n"}})
         self.addCleanup(node.close)
@@ -78,6 +74,15 @@ class Threads(unittest.TestCase):
         node.call("books/meet", {"count": 6})
         self.assertEqual(node.call("books/user_in_own_pool"), "")
 
+
+@unittest.skipUnless(shutil.which("micromamba"), "needs micromamba, to install a free-threaded Python from conda-forge")
+class FreeThreaded(BooksCase):
+    def test_a_generator_keeps_its_thread_and_a_thread_inherits_no_caller(self):
+        python = conda_program(PROGRAM.parent, "python-freethreading", "3.14", "python3.14t")
+        self.check(f'python = "{python}"\n')
+
+
+class Threads(BooksCase):
     def test_a_burst_of_streams_neither_fails_nor_holds_up_other_methods(self):
         node = Node(services={"books": {"main.py": BOOKS, "service.toml": "limits.memory_mib = 128\n"}}, verbose=False)
         self.addCleanup(node.close)
@@ -90,10 +95,6 @@ class Threads(unittest.TestCase):
     def test_the_transaction_of_a_generator_loses_no_writes_of_other_calls(self):
         self.check("")
 
-    @unittest.skipUnless(FREE_THREADED, "needs a free-threaded Python")
-    def test_a_free_threaded_python_does_the_same(self):
-        self.check(f'python = "{FREE_THREADED}"\n')
-
     def test_the_settings_are_refused_for_another_language(self):
         node = Node(services={"js": {"main.js": "", "service.toml": 'nodejs = "node"\nlimits.stream_threads = 2\n'}})
         self.addCleanup(node.close)
@@ -102,4 +103,4 @@ class Threads(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(defaultTest="Threads")

@@ -265,7 +265,7 @@ class Looking(CliCase):
     def test_version_works_without_a_node(self):
         done = self.cli("version", env={"HOME": "/nonexistent", "P2P_STATE_DIR": "/nonexistent", "P2P_COORD": "nonsense:x"})
         self.assertEqual(done.code, 0)
-        self.assertRegex(done.out, r"\Ap2p_admin 1\.5\.0( \(commit [0-9a-f]+\))?( \((quick|debug) build; .*\))?\n\Z")
+        self.assertRegex(done.out, r"\Ap2p_admin 2\.0\.0( \(commit [0-9a-f]+\))?( \((quick|debug) build; .*\))?\n\Z")
         self.assertEqual(self.works("version", "-o", "json").json["version"], "2.0.0")
         self.assertEqual(self.works("--version").out, done.out)
 

@@ -237,18 +237,18 @@ class OneCoordinator(KeyCase, NetworkCase):
         self.assertEqual(self.till.runs("unsaved"), 0)
         self.assertEqual((self.till.pay_patiently(self.web, "unsaved").status, self.till.runs("unsaved")), (200, 1))
 
-    @unittest.skipUnless(IS_LONG, "makes 10,000 calls")
-    def test_one_user_has_ten_thousand_keys_and_leaves_room_for_others(self) -> None:
-        token = self.till.token_of(self.hub, "greedy")
+    if IS_LONG:
+        def test_one_user_has_ten_thousand_keys_and_leaves_room_for_others(self) -> None:
+            token = self.till.token_of(self.hub, "greedy")
 
-        def ping(machine: Machine, keys: range) -> set[int]:
-            with connection_to(machine) as node:
-                return {exchange(node, "POST", "/rpc/system/ping", {}, token, {"Idempotency-Key": str(key)}).status
-                        for key in keys}
-        statuses = POOL.map(lambda first: ping((self.hub, self.web)[first % 2], range(first, 10_000, 16)), range(16))
-        self.assertEqual(set().union(*statuses), {200})
-        self.assert_refused(self.till.pay(self.app, "more", token), 503, "too many keys")
-        self.assertEqual((ping(self.app, range(3)), self.till.pay(self.app, "more").status), ({200}, 200))
+            def ping(machine: Machine, keys: range) -> set[int]:
+                with connection_to(machine) as node:
+                    return {exchange(node, "POST", "/rpc/system/ping", {}, token, {"Idempotency-Key": str(key)}).status
+                            for key in keys}
+            statuses = POOL.map(lambda first: ping((self.hub, self.web)[first % 2], range(first, 10_000, 16)), range(16))
+            self.assertEqual(set().union(*statuses), {200})
+            self.assert_refused(self.till.pay(self.app, "more", token), 503, "too many keys")
+            self.assertEqual((ping(self.app, range(3)), self.till.pay(self.app, "more").status), ({200}, 200))
 
 
 class Expiry(KeyCase, NetworkCase):
