@@ -9,8 +9,8 @@ foreach(name seed rpc error_table json_rpc token secret_rotation auth audit refu
     out_of_memory documents privilege health_checks health_routing vars runbooks grants schedules notify notify_refusals receivers mail later_release
     program_runner program_process node_sdk_calls rights background
     program_folder program_requirements python_update unused_environments program_habits long_calls first_start
-    concurrency python_threads
-    leaks host_nodejs nodejs_releases isolated_calls store_commands store_kits fleet_kits)
+    concurrency python_threads rejected_events leaks
+    host_nodejs nodejs_releases isolated_calls store_commands store_kits fleet_kits)
   add_test(NAME api.${name} COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(api.${name} PROPERTIES LABELS api TIMEOUT 900
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"

@@ -118,7 +118,7 @@ class Documents(ClusterCase):
         self.env = {"REDIS_URL": redis.url}
         self.start()
         self.assertIn(b"[100000.0]", self.first.rpc("snake/sizes").body)
-        until(lambda: any(b"[100000.0]" in (redis.ask("GET", key) or b"") for key in redis.ask("KEYS", "*")), "it is in Redis")
+        until(lambda: any(not key.endswith((":since", ":run")) for key in redis.keys("p2p:*:snake/sizes:*")), "it is in Redis")
         for node in (self.first, self.other):
             answer = node.rpc("snake/sizes", target=node.id)
             self.assertEqual((answer.headers["x-p2p-path"], b"[100000.0]" in answer.body), ("cache", True), node.id)

@@ -38,12 +38,11 @@ class Calls(NodeCase):
     def js(self, code):
         return self.node.call("js/run", {"code": code})
 
-    def test_a_call_in_flight_outlives_its_method_and_the_next_is_the_services_own(self):
+    def test_a_call_in_flight_outlives_its_method_and_the_next_keeps_the_caller(self):
         self.js("this.release = null; this.work = (async () => [await me.held(), await me.who()])();")
         until(lambda: self.js("return !!this.release"), "the held call")
         first, second = self.js("this.release(); return this.work")
-        self.assertEqual(first, self.user)
-        self.assertRegex(second, "^service:js")
+        self.assertEqual((first, second), (self.user, self.user))
 
     def test_a_call_that_outlives_its_method_keeps_the_deadline(self):
         self.js("await me.run({ code: 'this.work = me.held().catch((error) => error.data.code);' }, { timeout_ms: 2000 })")

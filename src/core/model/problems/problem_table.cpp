@@ -276,7 +276,7 @@ constexpr ProblemType all[]{
      .meaning = "A restore on another machine was interrupted before the move. It is listed for a day, or until that node restarts.",
      .remedy = "Move the copy. If it has written data since the backup, make a new backup and restore that instead."},
     {.code = files_set_aside, .name = "files_set_aside", .kind = "folder", .is_warning = true,
-     .names = &ProblemScope::service, .subject = "the working folder of {0}",
+     .names = &ProblemScope::service, .subject = "the working folder of {0} was discarded",
      .text = "the working folder of {0} was discarded, and had files that were written there: {1}; keep such files in the service's "
          "`data_dir`; to end this warning, save what you need and delete {2}",
      .meaning = "A service has written files beside its code, and its next process does not have them. It is listed for a week.",
