@@ -12,7 +12,8 @@ from testbed.local.programs import program_files
 from testbed.wire import until
 
 KINDS = {"deployment", "folder", "endpoints", "draining", "variable"}  # besides those whose scope is a service
-OTHER_SUBJECTS = {"store", "limit"}  # kinds about a service's data and its kernel
+# Kinds about a service's data and its kernel. event_failures_test.py and machines/accounts_inherited_test.py have the other two.
+OTHER_SUBJECTS = {"store", "limit", "event", "account"}
 
 
 class Coverage(unittest.TestCase):

@@ -80,7 +80,9 @@ class EventFailures(NetworkCase):
         shutil.rmtree(self.db.home / "services/broken")
         self.ctl.run("service", "enable", "billing", "--node", "db", "--yes")
         self.deploy("mailer", subscriber("shop.sold", code=SUBSCRIBER + '    SERVICE_NAME = "mail"\n'))
-        wait_outcomes(self.web, billing="ok", mail="ok")
+        self.ctl.serve("shop", {"main.py": SENDER})
+        for machine in self.web, self.ctl:  # a node that joins later may ask either
+            wait_outcomes(machine, billing="ok", mail="ok")
 
         self.db.stop(signal.SIGKILL)
         off = {"billing": "db cannot be reached", "mail": "db cannot be reached"}

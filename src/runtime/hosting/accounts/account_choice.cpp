@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 #include <grp.h>
+#include <pwd.h>
 #include <unistd.h>
 
 #include "hosting/accounts/account_record.hpp"
@@ -101,6 +102,15 @@ bool can_have_units(const AccountPolicy& policy) { return find_launcher(policy) 
 bool gives_accounts(const AccountPolicy& policy) {
   const LauncherState launcher = find_launcher(policy);
   return launcher == LauncherState::ready || launcher == LauncherState::away;
+}
+
+bool has_service_account(const AccountPolicy& policy, const std::string& service) {
+  if (!can_have_units(policy)) return false;
+  const std::string account = launcher::names_of({.port = policy.port, .service = service}).account;
+  passwd user{};
+  passwd* found = nullptr;
+  std::array<char, 4096> texts{};
+  return ::getpwnam_r(account.c_str(), &user, texts.data(), texts.size(), &found) == 0 && found != nullptr;
 }
 
 AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service,

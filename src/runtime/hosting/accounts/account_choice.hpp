@@ -54,6 +54,9 @@ struct AccountChoice {
 /// Whether a service that asks for its own account gets one, or waits for it, instead of sharing the node's.
 [[nodiscard]] bool gives_accounts(const AccountPolicy& policy);
 
+/// Whether the launcher has created the account, and has not purged it. Any unit would create it again.
+[[nodiscard]] bool has_service_account(const AccountPolicy& policy, const std::string& service);
+
 /// `version`: as in InheritedAccounts; empty for one that is not installed.
 [[nodiscard]] AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service,
                                               const std::string& version);

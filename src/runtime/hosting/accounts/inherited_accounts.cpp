@@ -27,11 +27,11 @@ bool has_chosen_node_account(const std::string& services_dir, const std::string&
   return settings && settings->process.isolation == Isolation::shared;
 }
 
-/// A backup from before the upgrade has no record of the accounts that services have got since. Their folders are still there.
+/// A backup from before the upgrade has no record of the accounts that services have got since. The accounts still exist.
 bool has_had_own_account(const AccountPolicy& policy, const std::string& service) {
   const AccountRecord record(policy, service);
   return record.exists() ||
-         (::access(record.own_data().c_str(), F_OK) == 0 && ::access(record.old_data().c_str(), F_OK) != 0);
+         (has_service_account(policy, service) && ::access(record.old_data().c_str(), F_OK) != 0);
 }
 
 std::string survey_inherited_accounts(const AccountPolicy& policy) {

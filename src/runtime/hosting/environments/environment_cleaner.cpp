@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <pwd.h>
 #include <sys/mman.h>
 
 #include "base/files/file_io.hpp"
@@ -14,23 +13,12 @@
 #include "hosting/compiling/compiler.hpp"
 #include "hosting/environments/environment_sweep.hpp"
 #include "hosting/processes/host_launch.hpp"
-#include "launcher/launch_request.hpp"
 
 namespace p2p {
 namespace {
 
 constexpr std::chrono::minutes sweep_timeout{10};
 constexpr std::size_t max_sweep_output = 64 * 1024;
-
-/// A unit would create the account, also one that `p2p_launch purge` has deleted.
-bool has_service_account(const AccountPolicy& policy, const std::string& service) {
-  if (!can_have_units(policy)) return false;
-  const std::string account = launcher::names_of({.port = policy.port, .service = service}).account;
-  passwd user{};
-  passwd* found = nullptr;
-  std::array<char, 4096> texts{};
-  return ::getpwnam_r(account.c_str(), &user, texts.data(), texts.size(), &found) == 0 && found != nullptr;
-}
 
 }  // namespace
 
