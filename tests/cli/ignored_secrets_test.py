@@ -73,7 +73,8 @@ class IgnoredSecrets(unittest.TestCase):
             self.assertEqual(".env" in self.cluster.deploy(self.folder, dry_run=True).left_out, is_left_out)
 
     def test_secrets_are_known_by_name_or_content(self) -> None:
-        secrets = {".env.local": "A=1", "a b/prod.env": "A=1", "account.json": '{"key": "%s\\nMIIE"}' % HEADER.format(""),
+        secrets = {".env.local": "A=1", ".env-prod": "A=1", ".flaskenv": "A=1",
+                   "a b/prod.env": "A=1", "account.json": '{"key": "%s\\nMIIE"}' % HEADER.format(""),
                    "deploy": HEADER.format("OPENSSH ") + "\r\nb3Bl", "id_rsa": "x", "tls/server.pem": "text\n" + KEY,
                    "tls/store.p12": "x"}
         harmless = {".env.example": "A=", "id_rsa.pub": "x", "tls/ca.pem": "-----BEGIN CERTIFICATE-----\nMIIE\n",

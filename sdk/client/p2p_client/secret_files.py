@@ -16,14 +16,15 @@ from .service_folder import Entry, ServiceFolder
 _MAX_KEY_FILE_BYTES = 64 * 1024  # a key with its chain of certificates is far smaller
 _MAX_NAMED = 10
 _EXAMPLES = (".example", ".sample", ".template", ".dist")
-_SECRETS = (".env", ".envrc", ".key", ".p12", ".pfx", ".ppk", ".jks", ".keystore", "id_rsa", "id_dsa", "id_ecdsa", "id_ed25519")
+_SECRETS = (".env", ".envrc", ".flaskenv", ".key", ".p12", ".pfx", ".ppk", ".jks", ".keystore",
+            "id_rsa", "id_dsa", "id_ecdsa", "id_ed25519")
 # In PEM, also inside a JSON string. Code that only mentions the header has no key after it.
 _PRIVATE_KEY = re.compile(rb"-----BEGIN [^-]{0,20}PRIVATE KEY[^-]{0,9}-----(?:[\r\n]|\\n[A-Za-z])")
 
 
 def _has_secret_name(path: str) -> bool:
     name = path.rpartition("/")[2].lower()
-    return not name.endswith(_EXAMPLES) and (name.startswith(".env.") or name.endswith(_SECRETS))
+    return not name.endswith(_EXAMPLES) and (name.startswith((".env.", ".env-", ".env_")) or name.endswith(_SECRETS))
 
 
 def _is_private_key(folder: ServiceFolder, entry: Entry) -> bool:

@@ -2,16 +2,17 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.trimmer = trimmer;
 exports.keeping_failure = keeping_failure;
-// Trims a result to the members that its schema declares, so that a subclass or a database's row cannot add any. It checks
-// nothing else. A value without other members is not copied.
+// Trims a result to the members that its schema declares, so that a subclass or a database's row cannot add any. It refuses an
+// object where a single value is declared, and checks nothing else. A value without other members is not copied.
 const node_util_1 = require("node:util");
 const validation_1 = require("./validation");
 const value_rules_1 = require("./value_rules");
 const values_1 = require("./values");
+const RESTRICTIONS = /"(properties|patternProperties|additionalProperties)":|"(string|number|integer|boolean)"/;
 const MOST_LEVELS = 64; // beyond what can be sent
 /** Undefined for a schema that restricts no object's members. */
 function trimmer(schema) {
-    if (!schema || !/"(properties|patternProperties|additionalProperties)":/.test(JSON.stringify(schema)))
+    if (!schema || !RESTRICTIONS.test(JSON.stringify(schema)))
         return undefined;
     const shape = new Shapes(schema).of([[schema]]);
     return (value) => shape.trim(value, MOST_LEVELS);
@@ -98,8 +99,10 @@ class Shape {
                 return value; // it cannot be sent
         }
         // One row where a list is declared is still trimmed.
+        if (this.#objects.length === 0 && this.#arrays.length > 0)
+            return this.#item(this.#prefix).trim(value, levels - 1);
         if (this.#objects.length === 0)
-            return this.#arrays.length > 0 ? this.#item(this.#prefix).trim(value, levels - 1) : value;
+            throw new TypeError('result: an object cannot be sent where the schema declares a single value');
         return this.#objects.reduce((best, next) => (next.fit(value) > best.fit(value) ? next : best)).trim(value, levels - 1);
     }
     #trim_items(items, levels) {

@@ -1,5 +1,5 @@
-// Trims a result to the members that its schema declares, so that a subclass or a database's row cannot add any. It checks
-// nothing else. A value without other members is not copied.
+// Trims a result to the members that its schema declares, so that a subclass or a database's row cannot add any. It refuses an
+// object where a single value is declared, and checks nothing else. A value without other members is not copied.
 import { types } from 'node:util';
 import type { Schema } from './schema';
 import type { Untyped } from './types';
@@ -9,6 +9,7 @@ import { is_object } from './values';
 
 export type Trim = (value: unknown) => unknown;
 
+const RESTRICTIONS = /"(properties|patternProperties|additionalProperties)":|"(string|number|integer|boolean)"/;
 const MOST_LEVELS = 64; // beyond what can be sent
 
 /** Schemas that all apply to a value. `anyOf` and `oneOf` give a schema several such variants. */
@@ -16,7 +17,7 @@ type Variant = Untyped[];
 
 /** Undefined for a schema that restricts no object's members. */
 export function trimmer(schema: Schema | undefined): Trim | undefined {
-  if (!schema || !/"(properties|patternProperties|additionalProperties)":/.test(JSON.stringify(schema))) return undefined;
+  if (!schema || !RESTRICTIONS.test(JSON.stringify(schema))) return undefined;
   const shape = new Shapes(schema).of([[schema]]);
   return (value) => shape.trim(value, MOST_LEVELS);
 }
@@ -101,7 +102,9 @@ class Shape {
       if (Object.prototype.toString.call(value) !== '[object Object]') return value; // it cannot be sent
     }
     // One row where a list is declared is still trimmed.
-    if (this.#objects.length === 0) return this.#arrays.length > 0 ? this.#item(this.#prefix).trim(value, levels - 1) : value;
+    if (this.#objects.length === 0 && this.#arrays.length > 0) return this.#item(this.#prefix).trim(value, levels - 1);
+    if (this.#objects.length === 0)
+      throw new TypeError('result: an object cannot be sent where the schema declares a single value');
     return this.#objects.reduce((best, next) => (next.fit(value) > best.fit(value) ? next : best)).trim(value, levels - 1);
   }
 

@@ -2,7 +2,7 @@
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
 const { BaseService } = require('../dist');
-const { trimmer } = require('../dist/declared_result');
+const { keeping_failure, trimmer } = require('../dist/declared_result');
 const { ServiceHarness } = require('../dist/testing');
 const { encode } = require('../dist/values');
 
@@ -47,6 +47,16 @@ test('a union uses the alternative that fits', () => {
   check({ anyOf: [USER, { properties: { error: {} }, required: ['error'] }] }, { error: 'x', sql: 'y' }, { error: 'x' });
 });
 
+test('an object is refused where a single value is declared', () => {
+  const text = { type: 'string' };
+  for (const [schema, value] of [
+    [text, ROW],
+    [{ items: text, type: 'array' }, [ROW]],
+    [{ properties: { owner: text } }, { owner: new Stored() }],
+  ])
+    assert.throws(() => trimmer(schema)(value), /declares a single value/);
+});
+
 test('what a schema leaves open is sent whole, and what fits is not copied', () => {
   assert.equal(trimmer({ type: 'object' }), undefined);
   check({ ...USER, additionalProperties: true }, ROW, ROW);
@@ -60,7 +70,7 @@ test('what a schema leaves open is sent whole, and what fits is not copied', () 
 });
 
 test('the member that failed_if names is kept', () => {
-  assert.deepEqual(trimmer(USER, '!ok')({ ...ROW, ok: false }), { ...SHOWN, ok: false });
+  assert.deepEqual(keeping_failure(trimmer(USER), '!ok')({ ...ROW, ok: false }), { ...SHOWN, ok: false });
 });
 
 test('results and items of streams are trimmed in the test kit', async () => {

@@ -1,7 +1,7 @@
 """Trims a result to the fields of its declared type, so that a subclass or a database's row cannot add any.
 
-`trimmer(hint)` is made once for each method. It is None for a type without declared fields, such as `list[str]` or `dict`,
-whose results therefore cost nothing. A trimmer checks nothing else: what does not fit its type is left to sendable.py.
+`trimmer(hint)` is made once for each method. It is None for a type that allows any fields, such as `dict`. A trimmer refuses
+an object where a single value is declared, and checks nothing else: what does not fit its type is left to sendable.py.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from .late_name import LateName, late_name, with_late_names
 from .legacy import is_legacy
 from .model import as_declared_model, is_model, model_as_json, model_hints
 from .object_form import has_members, members_of
-from .sendable import ARRAYS
+from .sendable import ARRAYS, Unsendable
 from .structure import QUALIFIERS
 
 Trim = Callable[[Any], Any]
@@ -49,6 +49,21 @@ def keeping_failure(declared_rule: str, trim: Trim) -> Trim:
 
 def _unchanged(value: Any) -> Any:
     return value
+
+
+def _single(value: Any) -> Any:
+    """For a text, a number or a boolean. A row in its place would be sent with all of its fields."""
+    if type(value) in SCALARS:
+        return value
+    if _is_array(value):
+        return list(map(_single, value))
+    if isinstance(_members(value), collections.abc.Mapping):
+        raise Unsendable(f"result: {type(value).__name__} cannot be sent where the return hint declares a single value")
+    return value
+
+
+def _are_single(values: Any) -> bool:
+    return SCALARS.issuperset(map(type, values))
 
 
 def _kind(hint: Any) -> Any:
@@ -135,7 +150,7 @@ class _Structure:
         self.kind = _kind(hint)
         self.names = frozenset(fields)
         self.trims: dict[str, Optional[Trim]] = dict.fromkeys(fields)
-        self.is_flat = False  # no field needs trimming
+        self.is_flat = False  # no field has fields of its own
         self._is_model = is_model(self.kind)
         self._is_typed_dict = hasattr(self.kind, "__required_keys__")
         self._is_tuple = issubclass(self.kind, tuple)
@@ -145,7 +160,7 @@ class _Structure:
 
     def trim(self, value: Any) -> Any:
         if type(value) is dict:
-            return value if self.is_flat and self.names.issuperset(value) else self._pick(value)
+            return value if self.names.issuperset(value) and _are_single(value.values()) else self._pick(value)
         if self._is_model:
             if self.is_flat and type(value) is self.kind:
                 return model_as_json(value)
@@ -164,15 +179,15 @@ class _Structure:
         return [self.trim(item) for item in members] if _is_array(members) else members
 
     def _read(self, value: Any) -> dict[str, Any]:
-        if self.is_flat:
-            return {name: getattr(value, name) for name in self.trims}
-        return {name: trim(getattr(value, name)) if trim else getattr(value, name) for name, trim in self.trims.items()}
+        return self._with_trimmed({name: getattr(value, name) for name in self.trims})
 
     def _pick(self, members: Any) -> dict[str, Any]:
-        trims, own = self.trims, self.names
-        kept = {name: item for name, item in members.items() if name in own or self._keeps_others}
-        if not self.is_flat:
-            kept.update({name: trim(kept[name]) for name, trim in trims.items() if trim and name in kept})
+        own = self.names
+        return self._with_trimmed({name: item for name, item in members.items() if name in own or self._keeps_others})
+
+    def _with_trimmed(self, kept: dict[str, Any]) -> dict[str, Any]:
+        if not _are_single(kept.values()):
+            kept.update({name: trim(kept[name]) for name, trim in self.trims.items() if trim and name in kept})
         return kept
 
     def fit(self, members: Any) -> tuple[bool, bool, int]:
@@ -213,6 +228,8 @@ class _Trimmers:
         return made[0]
 
     def _make(self, choices: list[Any]) -> Optional[Trim]:
+        if choices and all(choice is None or (isinstance(choice, type) and choice in SCALARS) for choice in choices):
+            return None if is_legacy() else _single  # the first implementation ignored hints, so they may be wrong
         structures, late_names, arrays, values = [], [], [], []
         for choice in choices:
             if choice is Any or choice is object:
@@ -229,7 +246,7 @@ class _Trimmers:
             elif _is_a(choice, collections.abc.Iterable) and not _is_a(choice, (str, bytes, bytearray, enum.Enum)):
                 arrays.append(choice)
         array, mapping = self._array(arrays), self._mapping(values)
-        if not structures and not late_names and not (array and mapping):
+        if not structures and not late_names and not (arrays and values and (array or mapping)):
             return array or mapping
         if len(structures) == 1 and not (late_names or arrays or values):
             return structures[0].trim
@@ -247,7 +264,7 @@ class _Trimmers:
         structure = _Structure(hint, fields)
         self._structures.append((hint, structure))
         structure.trims = {name: self.of(one) for name, one in fields.items()}
-        structure.is_flat = not any(structure.trims.values())
+        structure.is_flat = all(trim in (None, _single) for trim in structure.trims.values())
         return structure
 
     def _array(self, hints: list[Any]) -> Optional[Trim]:
@@ -299,7 +316,7 @@ def _each_item(trim: Trim) -> Trim:
     rows: Optional[_Structure] = getattr(trim, "__self__", None)
 
     def trim_items(value: Any) -> Any:
-        if rows and rows.is_flat and type(value) is list and _has_only_keys(value, rows.names):
+        if type(value) is list and (_has_only_keys(value, rows.names) if rows else _are_single(value)):
             return value
         return list(map(trim, value)) if _is_array(value) else trim(value)
 
@@ -308,6 +325,8 @@ def _each_item(trim: Trim) -> Trim:
 
 def _each_value(trim: Trim) -> Trim:
     def trim_values(value: Any) -> Any:
+        if type(value) is dict and _are_single(value.values()):
+            return value
         members = _members(value)
         return {key: trim(item) for key, item in members.items()} if isinstance(members, collections.abc.Mapping) else members
 
@@ -324,5 +343,6 @@ def _by_position(trims: list[Optional[Trim]]) -> Optional[Trim]:
 
 
 def _has_only_keys(rows: list[Any], names: frozenset[str]) -> bool:
-    """Runs no Python code for each row."""
-    return set(map(type, rows)) == {dict} and names.issuperset(itertools.chain.from_iterable(rows))
+    """And only single values. Runs no Python code for each row."""
+    return (set(map(type, rows)) == {dict} and names.issuperset(itertools.chain.from_iterable(rows))
+            and _are_single(itertools.chain.from_iterable(map(dict.values, rows))))

@@ -11,7 +11,7 @@ from typing import (TYPE_CHECKING, Annotated, Any, AsyncIterator, Dict, Generic,
 import fake_node  # noqa: F401
 from service_framework import BaseService, RpcError, service_method
 from service_framework.declared_result import trimmer
-from service_framework.sendable import sendable
+from service_framework.sendable import Unsendable, sendable
 from service_framework.testing import ServiceHarness
 
 if TYPE_CHECKING:
@@ -105,8 +105,15 @@ class Trimming(Case):
                    (Union[Cat, Dog], {"kind": "cat", **pet}, {"kind": "cat", "lives": 9}),
                    (Union[Cat, Dog], {"kind": "dog", **pet}, {"kind": "dog", "owner": SHOWN}))
 
-    def test_types_without_declared_fields_cost_nothing(self) -> None:
-        for hint in (Any, dict, str, bytes, None, List[int], Dict[str, Any], Optional[List[Dict[str, int]]], Tuple[int, str]):
+    def test_an_object_is_refused_where_a_single_value_is_declared(self) -> None:
+        for hint, value in ((str, ANN), (None, ANN), (Optional[int], ROW), (List[str], ["a", ANN]), (Dict[str, str], {"a": ROW}),
+                            (User, User(ANN)), (Row, {"name": ROW}), (List[Row], [{"name": ANN}])):
+            with self.subTest(hint), self.assertRaisesRegex(Unsendable, "declares a single value"):
+                trimmer(hint)(value)
+        self.assertEqual(trimmer(Union[List[str], dict])(ROW), ROW)
+
+    def test_types_that_allow_any_fields_cost_nothing(self) -> None:
+        for hint in (Any, dict, list, bytes, Dict[str, Any], Optional[List[dict]]):
             self.assertIsNone(trimmer(hint), hint)
         rows = [SHOWN, SHOWN]
         self.assertIs(trimmer(List[Row])(rows), rows)

@@ -23,9 +23,9 @@ bool has_secret_name(std::string_view path) {
     return std::ranges::any_of(ends, [&](std::string_view end) { return name.ends_with(end); });
   };
   if (ends_with_any({".example", ".sample", ".template", ".dist"})) return false;
-  return name.starts_with(".env.") ||
-         ends_with_any({".env", ".envrc", ".key", ".p12", ".pfx", ".ppk", ".jks", ".keystore", "id_rsa",
-                        "id_dsa", "id_ecdsa", "id_ed25519"});
+  return name.starts_with(".env.") || name.starts_with(".env-") || name.starts_with(".env_") ||
+         ends_with_any({".env", ".envrc", ".flaskenv", ".key", ".p12", ".pfx", ".ppk", ".jks", ".keystore",
+                        "id_rsa", "id_dsa", "id_ecdsa", "id_ed25519"});
 }
 
 /// In PEM, also inside a JSON string. Code that only mentions the header has no key after it.
