@@ -24,7 +24,8 @@ UNHEALTHY = PROBE + """
     async def health_check(self):
         return {"status": "healthy" if os.access("/var/lib/p2p_admin", os.R_OK) else "unhealthy"}
 """
-DEPLOYED = {"plain": PROBE, "scaled": PROBE, "updated": PROBE, "stubborn": CANNOT_START, "sickly": UNHEALTHY}
+DEPLOYED = {"plain": PROBE, "scaled": PROBE, "updated": PROBE, "writer": PROBE,
+            "stubborn": CANNOT_START, "sickly": UNHEALTHY}
 BY_HAND = {"edited": PROBE, "removed": PROBE, "adopted": CANNOT_START, "asking": CANNOT_START}
 
 
@@ -80,6 +81,15 @@ class Inherited(AccountCase):
         self.ctl.run("p2p_admin deploy rollback updated --yes")
         self.assert_shares("updated")
         self.assertEqual(self.shell("updated", "cat $DATA/lines").split(), ["before", "after"])
+
+    def test_unchanged_files_are_refused_while_the_service_keeps_data_beside_its_code(self):
+        self.answering("writer")
+        self.shell("writer", "echo one >db.sqlite3")
+        self.assertIn("db.sqlite3", self.deploy_again("writer", code=7))
+        self.assert_shares("writer")
+        self.shell("writer", "mv db.sqlite3 $DATA")
+        self.deploy_again("writer")
+        self.assert_has_own("writer")
 
     def test_a_version_that_cannot_start_under_its_account_runs_as_before(self):
         self.assertIn("Permission denied", self.deploy_again("stubborn", code=7))

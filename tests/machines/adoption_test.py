@@ -42,13 +42,14 @@ class Adoption(ProgramCase):
         self.assertEqual(self.events(shop), ["started 1", "stopping 1", "stopped 1"])
         self.ctl.run(f"journalctl -u {self.node} | grep 'shop.*stopped 1'")
 
-    def test_it_keeps_its_pid_and_port_through_a_restore_of_its_machine(self):
+    def test_without_data_it_keeps_its_pid_and_port_through_a_restore_of_its_machine(self):
         kept = self.deploy("kept", flags="--copies 1")
 
         def epoch():
             return json.loads(self.ctl.run("p2p_admin deploy ls kept -o json").out)["nodes"][0]["epoch"]
         before = epoch()
-        self.ctl.run("p2p_admin backup /root/backup.tar.gz")
+        # A restore stops a program whose data it replaces, so this one must have none.
+        self.ctl.run(f"rm {kept['env']['DATA_DIR']}/events && p2p_admin backup /root/backup.tar.gz")
         self.systemctl("stop")
         self.ctl.run("p2p_admin restore /root/backup.tar.gz")
         self.systemctl("start")
@@ -56,7 +57,7 @@ class Adoption(ProgramCase):
         self.assertEqual(self.serving("kept"), kept)
         self.ctl.run("p2p_admin deploy rm kept --yes")
         self.await_units("kept", 0)
-        self.assertEqual(self.events(kept), ["started 1", "stopping 1", "stopped 1"])
+        self.assertEqual(self.events(kept), ["stopping 1", "stopped 1"])
 
     def test_the_next_node_acts_on_what_has_changed_meanwhile(self):
         settings = {"edited": AUTO, "database": FIXED, "broken": AUTO, "removed": AUTO, "sick": AUTO, "unrecorded": AUTO}

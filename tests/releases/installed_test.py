@@ -106,6 +106,11 @@ class Installed(UpgradeCase):
     def listed(self):
         return set(re.findall(r"(\w+) shares the node's account", self.ctl.run("p2p_admin status --check").out))
 
+    def visit_once(self, machine, key):
+        token = self.ctl.run("p2p_admin token issue -q --role operator").out.strip()
+        return machine.run(f"curl -fsk https://127.0.0.1:8001/rpc/python/visit --json '{{}}' -H 'Idempotency-Key: {key}' "
+                           f"-H 'Authorization: Bearer {token}'").out
+
     @contextlib.contextmanager
     def calls_through(self, machine):
         machine.put("/root/caller.py", CALLER)
@@ -134,7 +139,11 @@ class Installed(UpgradeCase):
         self.assertEqual(self.accounts(), accounts)
         self.assertEqual(self.visit("local", "web-1")[0], "p2p_admin")
         self.assertEqual(self.listed(), INHERITING | {"local"})
+        self.assertEqual(len({self.visit_once(machine, "first") for machine in (self.ctl, *self.workers)}), 1)
 
+        self.upgrade("rollback --role coordinator --yes --healthy-for 2s")
+        self.assertEqual(self.visit_once(self.workers[0], "second"), self.visit_once(self.workers[0], "second"))
+        self.upgrade("/root/new.deb --role coordinator --yes --healthy-for 2s")
         self.upgrade("rollback --node web-2 --yes --healthy-for 2s")
         self.workers[1].put("/etc/p2p_admin/services/later/main.py", PYTHON)
         wait_for("a service that is added after the rollback", lambda: self.visit("later", "web-2"))

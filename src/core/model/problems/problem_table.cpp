@@ -180,7 +180,7 @@ constexpr ProblemType all[]{
     {.code = account_inherited, .name = "account_inherited", .kind = "account", .is_warning = true,
      .names = &ProblemScope::service, .subject = "{0} shares the node's account",
      .text = "{0} shares the node's account, as it did before the upgrade, and can read the node's keys; deploy it "
-             "again to give it its own",
+             "again to give it its own, or set `isolation = \"auto\"` if it was put there by hand",
      .meaning = "A service has kept the node's account through the upgrade from release 1.5.0.",
      .remedy = "Deploy it again, even with unchanged files. If it needs the node's rights, first set "
                "`isolation = \"process\"`. For a folder that was put there by hand, you can set `isolation = \"auto\"` "

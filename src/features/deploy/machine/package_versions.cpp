@@ -63,10 +63,11 @@ void PackageVersions::install(std::string service, std::string package, bool rep
        .done = without_value(std::move(done))});
 }
 
-void PackageVersions::restore(std::string service, std::string package, Restored done) {
+void PackageVersions::restore(std::string service, std::string package, bool gets_account, Restored done) {
   add({.service = std::move(service),
        .package = std::move(package),
        .restore = true,
+       .gets_account = gets_account,
        .done = std::move(done)});
 }
 
@@ -95,10 +96,12 @@ void PackageVersions::run_next() {
       !task.package.empty() && hooks_.is_unread && hooks_.is_unread(task.service, task.package);
   auto work = [folders = folders_, store = store_, service = task.service, package = task.package, is_unread,
                replace = task.replace, restore = task.restore, was_fetched = task.was_fetched,
-               removal = task.removal] {
+               removal = task.removal, gets_account = task.gets_account] {
     if (!was_fetched && folders.lacks_update(service, package, store))
       return Outcome{fail(Errc::not_found, "the package is not here yet"), folders.installed()};
     if (auto checked = is_unread ? check_needs_no_release(store, package) : Result<void>(); !checked)
+      return Outcome{fail(checked.error()), folders.installed()};
+    if (auto checked = gets_account ? folders.check_nothing_written(service) : Result<void>(); !checked)
       return Outcome{fail(checked.error()), folders.installed()};
     Change change = package.empty() ? folders.remove(service, removal)
                                     : folders.install(service, package, replace, store, restore);

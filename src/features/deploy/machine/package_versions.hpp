@@ -46,7 +46,7 @@ class PackageVersions final : public ServiceVersions {
   [[nodiscard]] PackageFetches& fetches() noexcept { return fetches_; }
 
   void install(std::string service, std::string package, bool replace, Done done) override;
-  void restore(std::string service, std::string package, Restored done) override;
+  void restore(std::string service, std::string package, bool gets_account, Restored done) override;
   void remove(std::string service, Removal what, Done done) override;
   [[nodiscard]] std::vector<Installed> installed() const override { return installed_; }
   [[nodiscard]] std::uint64_t fetch_progress(const std::string& package) const override {
@@ -57,7 +57,7 @@ class PackageVersions final : public ServiceVersions {
   using Change = Result<ServiceFolders::Change>;
   struct Task {
     std::string service, package;  // no package: remove it
-    bool replace = false, restore = false, was_fetched = false;
+    bool replace = false, restore = false, gets_account = false, was_fetched = false;
     Removal removal = Removal::of_folder;
     Result<void> fetched{};
     Restored done;

@@ -273,6 +273,20 @@ std::string ServiceFolders::edits(const std::string& service, const PackageStore
   return cache.summary;
 }
 
+Result<void> ServiceFolders::check_nothing_written(const std::string& service) const {
+  const fs::path folder = services_ / service;
+  const std::optional<Mark> mark = read_mark(folder, service);
+  if (!mark) return {};
+  const FolderContent content = pack_content(folder);
+  const std::string names =
+      launcher::names_of_files(written_data(folder, content, mark->time, mark->matches(content)));
+  if (names.empty()) return {};
+  return fail(Errc::conflict,
+              "under its own account, every start would reset what it has written beside its code; make "
+              "it use data_dir, and move these files there from " +
+                  folder.string() + ": " + names);
+}
+
 // ---------------------------------------------------------------- changes
 
 Result<UniqueFd> ServiceFolders::lock() const {

@@ -63,6 +63,8 @@ class ServiceFolders {
   [[nodiscard]] bool lacks_update(const std::string& service, const std::string& package,
                                   const PackageStore& store) const;
   [[nodiscard]] Result<Change> remove(const std::string& service, Removal what = Removal::of_folder) const;
+  /// conflict if the service has written into its folder. Under its own account, each start would get those files as they are now.
+  [[nodiscard]] Result<void> check_nothing_written(const std::string& service) const;
 
   [[nodiscard]] std::filesystem::path release_folder(const std::string& service) const {
     return place("release") / service;

@@ -74,8 +74,11 @@ void ServiceKeeper::follow_epoch(const Order& order, Service& service) const {
 }
 
 void ServiceKeeper::follow_renewal(const Order& order, Service& service) const {
-  if (hooks_.follow_renewal && hooks_.follow_renewal(order.service, order.renewal, order.wanted.package))
+  if (hooks_.follow_renewal && hooks_.follow_renewal(order.service, order.renewal, order.wanted.package)) {
     service.changes_account = true;
+    service.next_try = {};  // a refusal of the other account must not delay the return
+    service.error.clear();
+  }
   if (order.wanted.kind == Kind::nothing) service.changes_account = false;
 }
 
@@ -88,7 +91,7 @@ void ServiceKeeper::keep_one(const Order& order, Service& service) {
   if (wanted.kind == Kind::package && service.loaded != wanted.package)
     return load(order.service, service, Load::installed);
   if (wanted.kind == Kind::package && service.is_stale) return load(order.service, service, Load::again);
-  if (wanted.kind == Kind::package && service.is_repeated) return restore(order.service, service);
+  if (wanted.kind == Kind::package && service.is_repeated) return restore(order, service);
   const bool is_by_hand = wanted.kind == Kind::own_before && service.installed.empty();
   if (service.changes_account && (wanted.kind == Kind::package || is_by_hand))
     return load(order.service, service, Load::again);
@@ -127,21 +130,24 @@ bool ServiceKeeper::runs_other_files(const Service& service, const Loaded& loade
 }
 
 /// Deploying the same version again undoes edits, and gives a service that has failed another try.
-void ServiceKeeper::restore(const std::string& name, Service& service) {
+void ServiceKeeper::restore(const Order& order, Service& service) {
+  const std::string& name = order.service;
+  const bool gets_account = service.changes_account && order.renewal == Renewal::begun;
   service.work = Work::installing;
   hooks_.expect_change(name);
-  versions_.restore(name, service.installed, [this, alive = alive_, name](const Result<bool>& restored) {
-    if (!*alive) return;
-    end_work(name, "restore its files", restored ? Result<void>() : fail(restored.error()));
-    if (!restored) return;
-    Service& repeated = services_.at(name);
-    repeated.is_repeated = false;
-    repeated.edits.clear();
-    const Loaded loaded = hooks_.loaded(name);
-    if (*restored || repeated.changes_account || runs_other_files(repeated, loaded) ||
-        !loaded.error.empty() || repeated.unhealthy_since != Instant{})
-      load(name, repeated, Load::installed);
-  });
+  versions_.restore(
+      name, service.installed, gets_account, [this, alive = alive_, name](const Result<bool>& restored) {
+        if (!*alive) return;
+        end_work(name, "deploy its files again", restored ? Result<void>() : fail(restored.error()));
+        if (!restored) return;
+        Service& repeated = services_.at(name);
+        repeated.is_repeated = false;
+        repeated.edits.clear();
+        const Loaded loaded = hooks_.loaded(name);
+        if (*restored || repeated.changes_account || runs_other_files(repeated, loaded) ||
+            !loaded.error.empty() || repeated.unhealthy_since != Instant{})
+          load(name, repeated, Load::installed);
+      });
 }
 
 void ServiceKeeper::remove(const std::string& name, Service& service, Removal what) {

@@ -144,7 +144,7 @@ class ServiceKeeper final : public StoreProblems {
   void follow_renewal(const Order& order, Service& service) const;
   void keep_one(const Order& order, Service& service);
   void install(const Order& order, Service& service, const std::string& package);
-  void restore(const std::string& name, Service& service);
+  void restore(const Order& order, Service& service);
   void remove(const std::string& name, Service& service, Removal what);
   void load(const std::string& name, Service& service, Load what);
   void check_health(const std::string& name, Service& service);

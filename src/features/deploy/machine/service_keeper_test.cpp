@@ -25,7 +25,7 @@ class FakeVersions final : public ServiceVersions {
     services.push_back({service, package, before});
     done({});
   }
-  void restore(std::string, std::string package, Restored done) override {
+  void restore(std::string, std::string package, bool /*gets_account*/, Restored done) override {
     calls.push_back("restore " + package);
     done(!std::exchange(services.front().edits, {}).empty());
   }

@@ -42,8 +42,9 @@ class ServiceVersions {
   /// disk is full or read-only, or another node of this machine is writing: try again later.
   virtual void install(std::string service, std::string package, bool replace, Done done) = 0;
   /// Installs `package` again if its files were edited here; the edited folder is kept. The result says whether they were.
+  /// With `gets_account`, it fails with conflict if the service has written into its folder.
   using Restored = std::move_only_function<void(Result<bool>)>;
-  virtual void restore(std::string service, std::string package, Restored done) = 0;
+  virtual void restore(std::string service, std::string package, bool gets_account, Restored done) = 0;
   /// Removes the folder of a deployed service; succeeds when there is none. A folder that was put there by hand stays:
   /// conflict.
   virtual void remove(std::string service, Removal what, Done done) = 0;

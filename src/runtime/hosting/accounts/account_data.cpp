@@ -35,7 +35,7 @@ constexpr const char* copy_script = R"script(set -e
 exec 9>"$3/copy.lock"; flock 9
 cd "$2"
 if [ -n "$(ls -A)" ] && [ "$(cat "$3/copy" 2>/dev/null)" != "$1" ]; then
-  echo "both folders contain data; empty the one that is outdated"; exit 1
+  echo "both folders contain data, as after a restore; empty the one that you do not want to keep"; exit 1
 fi
 echo "$1" >"$3/copy"; sync "$3/copy" "$3"
 chmod -R u+rwX .; find . -mindepth 1 -delete
