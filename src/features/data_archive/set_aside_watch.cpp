@@ -37,7 +37,7 @@ void add_places(std::vector<SetAsideWatch::Place>& places, const std::filesystem
 }
 
 std::string describe_set(const launcher::FileSet& set) {
-  const std::string kept = fmt::format("{}, now in {}", set.names, set.files.native());
+  std::string kept = fmt::format("{}, now in {}", set.names, set.files.native());
   const std::string dropped = "the limit on such files has deleted " + set.dropped;
   if (set.dropped.empty()) return kept;
   return set.names.empty() ? dropped : kept + "; " + dropped;
