@@ -130,7 +130,8 @@ class EventFailures(NetworkCase):
 
     def test_an_unknown_sender_is_reported_but_not_one_whose_machine_is_off(self) -> None:
         self.web.serve("tills", {"main.py": SENDER + '    SERVICE_NAME = "till"\n'})
-        until(lambda: {"shop", "till"} <= set(self.ctl.run("services", "-o", "name").split()), self.web.text, 60)
+        known = self.ctl.state / "nodes/8001/known-services.json"  # `services` would ask web itself, and know them sooner
+        until(lambda: known.exists() and all(name in known.read_text() for name in ('"shop"', '"till"')), self.web.text, 60)
         self.web.stop()
         self.late.serve("billing", subscriber("shop.sold", "shpo.sold", "till.opened", "tills.opened"))
         self.late.joins(self.ctl)

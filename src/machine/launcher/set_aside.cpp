@@ -62,7 +62,8 @@ class LockedPlace {
 
   /// Returns the set's folder. The set counts once that has `files`.
   [[nodiscard]] Outcome<fs::path> begin_set(const FileSet& set) const {
-    const fs::path folder = path_ / std::to_string(last_number_ + 1), report = folder / "report";
+    fs::path folder = path_ / std::to_string(last_number_ + 1);
+    const fs::path report = folder / "report";
     if (::mkdir(folder.c_str(), mode_) != 0) return errno_failure(folder.native());
     const std::string text = std::to_string(set.bytes) + '\n' + set.names + '\n' + set.dropped + '\n';
     const UniqueFd file(::open(report.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode_ & 0640));
