@@ -87,7 +87,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/examples/cert_scan ${PROJECT_SO
 
 install(DIRECTORY ${sdk}/cpp/include/ DESTINATION include/p2p_admin COMPONENT p2p-admin-dev)
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(${texts}/p2pConfigVersion.cmake COMPATIBILITY SameMajorVersion ARCH_INDEPENDENT)
+write_basic_package_version_file(${texts}/p2pConfigVersion.cmake COMPATIBILITY AnyNewerVersion ARCH_INDEPENDENT)
 install(FILES ${sdk}/cpp/cmake/p2pConfig.cmake ${sdk}/cpp/cmake/P2PService.cmake ${sdk}/cpp/cmake/service.map
   ${texts}/p2pConfigVersion.cmake DESTINATION lib/cmake/p2p COMPONENT p2p-admin-dev)
 
