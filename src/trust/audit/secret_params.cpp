@@ -86,11 +86,21 @@ bool is_harmless_kind_of_token(std::string_view kind) {
                          "idempotency", "fencing", "cancellation", "stop"});
 }
 
+/// In a pair such as {"name": "DB_PASSWORD", "value": "x"}, another member says what the value is.
+bool is_secret_member(const Value& object, const Member& member) {
+  if (is_secret_param(member.first, member.second)) return true;
+  if (!is_among(member.first, {"value", "Value"})) return false;
+  return std::ranges::any_of(object.as_object(), [&](const Member& label) {
+    return is_among(label.first, {"name", "Name", "key", "Key"}) && label.second.is_string() &&
+           is_secret_param(label.second.as_string(), member.second);
+  });
+}
+
 bool has_secret_params(const Value& value) {
   if (json::kept_text(value).size() > max_searched_text) return false;
   if (value.is_array()) return std::ranges::any_of(value.as_array(), has_secret_params);
-  return value.is_object() && std::ranges::any_of(value.as_object(), [](const Member& member) {
-           return is_secret_param(member.first, member.second) || has_secret_params(member.second);
+  return value.is_object() && std::ranges::any_of(value.as_object(), [&](const Member& member) {
+           return is_secret_member(value, member) || has_secret_params(member.second);
          });
 }
 
@@ -104,9 +114,8 @@ Value masked_params(const Value& value, std::size_t max_text) {
   }
   Object members;
   members.reserve(value.size());
-  for (const auto& [name, member] : value.as_object())
-    members.emplace_back(name,
-                         is_secret_param(name, member) ? Value("***") : masked_params(member, max_text));
+  for (const Member& member : value.as_object())
+    members.emplace_back(member.first, is_secret_member(value, member) ? Value("***") : masked_params(member.second, max_text));
   return members;
 }
 

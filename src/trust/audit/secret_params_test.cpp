@@ -92,6 +92,15 @@ TEST(SecretParams, nested_secrets_are_masked_also_in_kept_text) {
   EXPECT_TRUE(masked_for_digest(Value{{"port", 1}}).is_null());
 }
 
+TEST(SecretParams, the_value_of_a_pair_is_masked_by_its_name) {
+  const Value params = *json::parse(
+      R"({"env":[{"name":"DB_PASSWORD","value":"a"},{"Value":"b","Key":"token"},{"name":"PORT","value":"1"}]})");
+  const Value wanted = *json::parse(
+      R"({"env":[{"name":"DB_PASSWORD","value":"***"},{"Value":"***","Key":"token"},{"name":"PORT","value":"1"}]})");
+  EXPECT_EQ(with_secret_params_masked(params), wanted);
+  EXPECT_EQ(masked_for_digest(params), wanted);
+}
+
 TEST(SecretParams, a_record_that_shows_parameters_is_masked_whatever_their_size) {
   const Value params =
       *json::parse(R"({"a":{"text":")" + std::string(10'000, 'x') + R"(","token":"t"}})", {}, 1);
