@@ -115,7 +115,9 @@ Value masked_params(const Value& value, std::size_t max_text) {
   Object members;
   members.reserve(value.size());
   for (const Member& member : value.as_object())
-    members.emplace_back(member.first, is_secret_member(value, member) ? Value("***") : masked_params(member.second, max_text));
+    members.emplace_back(member.first, is_secret_member(value, member)
+                                           ? Value("***")
+                                           : masked_params(member.second, max_text));
   return members;
 }
 
