@@ -114,7 +114,7 @@ class NodeRecords {
   /// How busy the node is: its figures in the event `samples` of GET /events.
   [[nodiscard]] virtual p2p::Value load() const = 0;
   /// What the node knows to be wrong with itself, and the versions of its services (src/programs/node/own_problems.hpp).
-  [[nodiscard]] virtual p2p::Value problems() const = 0;
+  [[nodiscard]] virtual p2p::Value problems(p2p::Role reader) const = 0;
 
  protected:
   ~NodeRecords() = default;

@@ -85,12 +85,14 @@ class Run : public p2p::BaseService {
       get_problems, (),
       description = "Lists the problems of the node and its services, and the version of each service",
       public = true, role = "viewer", idempotent = true);
-  Value get_problems() { return records().problems(); }
+  Task<Value> get_problems() { co_return records().problems((co_await p2p::this_call()).caller.role); }
 
   SERVICE_METHOD(read_services, (service = ""),
                  description = "Returns the state, health and metrics of the node's services", public = true,
                  role = "viewer", idempotent = true);
-  Value read_services(std::string service) { return reports().copies(service); }
+  Task<Value> read_services(std::string service) {
+    co_return reports().copies(service, (co_await p2p::this_call()).caller.role);
+  }
 
   SERVICE_METHOD(read_activity, (service = "", steps = 360, width = 1),
                  description = "Returns the calls, errors and latency of the last hour, newest first",

@@ -14,7 +14,7 @@ namespace system_service {
 class ServiceReports {
  public:
   /// The state and the metrics of this service, or of all if the name is empty, as an object by name.
-  [[nodiscard]] virtual p2p::Value copies(const std::string& service) const = 0;
+  [[nodiscard]] virtual p2p::Value copies(const std::string& service, p2p::Role reader) const = 0;
   /// The result of CallHistory::read (src/features/control/call_history.hpp).
   [[nodiscard]] virtual p2p::Value activity(const std::string& service, std::int64_t steps,
                                             std::int64_t width) const = 0;

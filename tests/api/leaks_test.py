@@ -114,6 +114,7 @@ class Leaks(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.folders, own = (cls.enterClassContext(contextlib.closing(Folders())) for _ in range(2))
+        cls.own = own
         cls.folders.put("front", python_service())
         own.put("py", python_service(PYTHON, BEFORE, FAILED_IF + '[events]\n"py.sold" = "take"\n[health]\ninterval = "1s"\n'))
         own.put("cpp", {"main.cpp": CPP})
@@ -187,6 +188,44 @@ class Leaks(unittest.TestCase):
         until(lambda: "raised an exception" in self.far.get("/cluster/services/py", "viewer").body.decode(), "unhealthy", 60)
         self.assertNotIn(SQL, self.far.get("/cluster/services/py", "viewer").body.decode())
         self.far.wait_log(f"health_check failed: ValueError: {SQL}")
+
+    def remove(self, service: str) -> None:
+        shutil.rmtree(self.own.services / service)
+        until(lambda: service not in self.far.get("/local/services").json["services"], "its removal", 60)
+
+    def assert_only_viewers_miss_it(self, service: str) -> None:
+        paths = ("/local/services", "/services", "/cluster/problems", f"/cluster/services/{service}")
+        for path in paths:
+            until(lambda: SQL in self.far.get(path, "operator").body.decode(), f"the reason in {path}", 400)
+        for path in (*paths, f"/local/services/{service}", f"/cluster/nodes/{self.far.id}"):
+            for node in (self.far, self.near):
+                self.assertNotIn("INSERT", node.get(path, "viewer").body.decode(), path)
+        self.assertIn("unexpected exception", self.near.get("/cluster/problems", "viewer").body.decode())
+        for method in ("system/get_problems", "system/read_services", f"{service}/user"):
+            self.assertNotIn("INSERT", self.far.rpc(method, role="viewer").body.decode(), method)
+
+    def test_the_exception_of_a_start_is_hidden_from_viewers(self) -> None:
+        initialize = "\n    async def initialize(self):\n        raise ValueError(SQL)\n"
+        broken = {"importing": python_service(PYTHON, BEFORE + "raise ValueError(SQL)\n"),
+                  "starting": python_service(PYTHON + initialize, BEFORE)}
+        if "js" in SERVICES:
+            code = NODEJS.replace("  store()", f"  initialize() {{ throw new Error({SQL!r}); }}\n  store()")
+            broken["promising"] = {"main.js": code, "service.toml": 'nodejs = "node"\n'}
+        for service, files in broken.items():
+            with self.subTest(service):
+                self.own.put(service, files)
+                try:
+                    self.assert_only_viewers_miss_it(service)
+                finally:
+                    self.remove(service)
+
+    def test_the_exception_of_config_changed_is_hidden_from_viewers(self) -> None:
+        refusing = PYTHON + "\n    async def config_changed(self):\n        raise ValueError(SQL)\n"
+        self.own.put("changing", python_service(refusing, BEFORE, "[config]\nsize = 1\n"))
+        self.addCleanup(self.remove, "changing")
+        self.far.wait_call("changing/user")
+        (self.own.services / "changing" / "service.toml").write_text("[config]\nsize = 2\n")
+        self.assert_only_viewers_miss_it("changing")
 
     def test_a_result_has_only_its_declared_fields(self) -> None:
         for service in SERVICES:

@@ -223,7 +223,7 @@ class Lint(InFolders):
                 "EXPORT_SERVICE(Run)\n"
         self.folders.put("prices", steal)
         _, out, _ = self.run_program("lint", "services/prices", env={"JWT_SECRET_KEY": SECRET, "TMPDIR": str(temporary)})
-        self.assertIn("error: the constructor threw: clean\n", out)
+        self.assertIn("error: the constructor threw an unexpected exception: clean\n", out)
         self.assertEqual(self.names(temporary), [])
 
     def test_an_interrupt_ends_its_children_and_removes_its_files(self):

@@ -5,7 +5,7 @@ export declare function is_error(thrown: unknown): thrown is Error;
 /** `TypeError: fetch failed: connect ECONNREFUSED`. Node.js often gives the reason only in the cause. */
 export declare function summary(thrown: unknown): string;
 export declare function traceback_of(thrown: unknown): string | undefined;
-/** Libraries use `code` too, for an exit status or a DOMException, so only JSON-RPC's range is passed on. */
+/** A library's error may have a `code` too, even one of JSON-RPC, but its text was not written for the caller. */
 export declare function error_document(thrown: unknown): ErrorDocument;
 /** Whether this is how cancelled work normally ends. */
 export declare function is_cancellation(thrown: unknown): boolean;

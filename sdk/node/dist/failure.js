@@ -52,11 +52,10 @@ function traceback_of(thrown) {
     const stacks = errors.map((error) => error.stack);
     return stacks.length > 0 ? shortened(stacks.join('\nCaused by: ')) : undefined;
 }
-/** Libraries use `code` too, for an exit status or a DOMException, so only JSON-RPC's range is passed on. */
+/** A library's error may have a `code` too, even one of JSON-RPC, but its text was not written for the caller. */
 function error_document(thrown) {
-    const { code, message, data } = Object(thrown);
-    if (Number.isSafeInteger(code) && (thrown instanceof errors_1.RpcError || (code >= -32768 && code <= -32000))) {
-        return { code, message: (0, values_1.well_formed)(String(message)), data };
+    if (thrown instanceof errors_1.RpcError && Number.isSafeInteger(thrown.code)) {
+        return { code: thrown.code, message: (0, values_1.well_formed)(String(thrown.message)), data: thrown.data };
     }
     const type = is_error(thrown) ? thrown.name : typeof thrown;
     return {
@@ -79,7 +78,18 @@ function start_failure(thrown, folder) {
         ?.split('\n')
         .map((line) => place_in(line, real_folder))
         .find(Boolean);
-    return { message: shortened(summary(thrown)), ...place, traceback };
+    const mark = is_shown_to_viewers(thrown) ? {} : { unexpected: true };
+    return { message: shortened(summary(thrown)), ...place, traceback, ...mark };
+}
+/** Whether the text only describes the code, or was written to be read. A SyntaxError of JSON.parse quotes data. */
+function is_shown_to_viewers(thrown) {
+    if (thrown instanceof errors_1.RpcError)
+        return thrown.data?.unexpected !== true;
+    if (!is_error(thrown))
+        return false;
+    if (thrown.name === 'SyntaxError')
+        return !thrown.message.includes('JSON');
+    return thrown.name === 'ReferenceError' || String(thrown.code).endsWith('MODULE_NOT_FOUND');
 }
 function place_in(frame, folder) {
     const in_url = frame.split((0, node_url_1.pathToFileURL)(folder).href)[1];

@@ -48,11 +48,10 @@ export function traceback_of(thrown: unknown): string | undefined {
   return stacks.length > 0 ? shortened(stacks.join('\nCaused by: ')) : undefined;
 }
 
-/** Libraries use `code` too, for an exit status or a DOMException, so only JSON-RPC's range is passed on. */
+/** A library's error may have a `code` too, even one of JSON-RPC, but its text was not written for the caller. */
 export function error_document(thrown: unknown): ErrorDocument {
-  const { code, message, data } = Object(thrown) as ErrorDocument;
-  if (Number.isSafeInteger(code) && (thrown instanceof RpcError || (code >= -32768 && code <= -32000))) {
-    return { code, message: well_formed(String(message)), data };
+  if (thrown instanceof RpcError && Number.isSafeInteger(thrown.code)) {
+    return { code: thrown.code, message: well_formed(String(thrown.message)), data: thrown.data };
   }
   const type = is_error(thrown) ? thrown.name : typeof thrown;
   return {
@@ -76,7 +75,16 @@ export function start_failure(thrown: unknown, folder: string): object {
     ?.split('\n')
     .map((line) => place_in(line, real_folder))
     .find(Boolean);
-  return { message: shortened(summary(thrown)), ...place, traceback };
+  const mark = is_shown_to_viewers(thrown) ? {} : { unexpected: true };
+  return { message: shortened(summary(thrown)), ...place, traceback, ...mark };
+}
+
+/** Whether the text only describes the code, or was written to be read. A SyntaxError of JSON.parse quotes data. */
+function is_shown_to_viewers(thrown: unknown): boolean {
+  if (thrown instanceof RpcError) return thrown.data?.unexpected !== true;
+  if (!is_error(thrown)) return false;
+  if (thrown.name === 'SyntaxError') return !thrown.message.includes('JSON');
+  return thrown.name === 'ReferenceError' || String((thrown as { code?: unknown }).code).endsWith('MODULE_NOT_FOUND');
 }
 
 function place_in(frame: string, folder: string): { file: string; line: number } | undefined {

@@ -104,7 +104,7 @@ test('anything thrown becomes one error response', async () => {
   for (const [thrown, code, message] of [
     [null, Errc.method_failed, /null/],
     [Object.assign(new Error('exit'), { code: 1 }), Errc.method_failed, /exit/],
-    [Object.assign(new Error('bad'), { code: -32602 }), Errc.invalid_params, /bad/],
+    [Object.assign(new Error('bad'), { code: -32602 }), Errc.method_failed, /bad/],
     [new RpcError(Errc.conflict, 'full', { size: NaN }), Errc.conflict, /full .*size: NaN/],
     [new Error('x'.repeat(2 ** 24)), Errc.method_failed, /too large/],
     [new Error('😀'[0]), Errc.method_failed, /^\ufffd$/],

@@ -16,6 +16,8 @@ from .sendable import Unsendable
 
 OURS = os.path.dirname(os.path.abspath(__file__))
 MOST_FRAMES = 30
+# Their texts describe the code or the machine, or were written to be read.
+SHOWN_TO_VIEWERS = (BadDeclaration, SyntaxError, ImportError, NameError, MemoryError, SystemExit)
 
 
 def rpc_error(error: BaseException) -> RpcError:
@@ -63,10 +65,16 @@ def traceback_of(error: BaseException) -> str:
 def failure(error: BaseException, folder: str) -> dict[str, Any]:
     """Why a service cannot start, with the last file and line in `folder` that were involved."""
     document: dict[str, Any] = {"message": _advised(error, folder)}
+    if not isinstance(error, SHOWN_TO_VIEWERS) and _is_unexpected(error):
+        document["unexpected"] = True
     for file, line in _places(error):
         if file and line and file.startswith(os.path.join(folder, "")):
             document.update(file=os.path.relpath(file, folder), line=line)
     return {**document, "traceback": traceback_of(error)}
+
+
+def _is_unexpected(error: BaseException) -> bool:
+    return not isinstance(error, RpcError) or (isinstance(error.data, dict) and error.data.get("unexpected") is True)
 
 
 def _places(error: BaseException) -> list[tuple[str | None, int | None]]:

@@ -29,7 +29,7 @@ class FakeRecords final : public NodeRecords {
     return {Value{{"method", "shop/buy"}}};
   }
   Value load() const override { return {{"running", 3}}; }
-  Value problems() const override { return {{"problems", Value::array({"full"})}}; }
+  Value problems(p2p::Role /*reader*/) const override { return {{"problems", Value::array({"full"})}}; }
 
   mutable AuditFilter audit;
   mutable CallFilter calls;

@@ -2,6 +2,7 @@
 
 #include "base/memory/empty_buffer.hpp"
 #include "model/error_table.hpp"
+#include "model/unexpected_error.hpp"
 #include "service_layer/http/gzip.hpp"
 #include "service_layer/mcp/kept_results.hpp"
 #include "service_layer/openapi/openapi_documents.hpp"
@@ -55,13 +56,25 @@ void record_response_to(ApiContext& api, const Request& request, int status) {
                   request.started);
 }
 
+/// Rules open the other routes only to a service's owners, who may read its log.
+bool is_read_by_viewer(const Request& request) {
+  return (request.caller == nullptr || request.caller->role <= Role::viewer) && request.route != nullptr &&
+         request.route->policy.min_role <= Role::viewer;
+}
+
 /// Writes the document to response_body. With `where`, it also names the machines that lack a fact.
 void write_body(ApiContext& api, const Request& request, const Value& document) {
-  api.response_body.clear();
-  if (request.fact_match == nullptr || !document.is_object()) return json::write(document, api.response_body);
+  const auto write = [&](const Value& value) {
+    api.response_body.clear();
+    json::write(value, api.response_body);
+    if (!is_read_by_viewer(request) || !api.response_body.contains(exception_heading)) return;
+    api.response_body.clear();
+    json::write(without_exceptions(value, Role::viewer), api.response_body);
+  };
+  if (request.fact_match == nullptr || !document.is_object()) return write(document);
   Value reported = document;
   request.fact_match->report_in(reported);
-  json::write(reported, api.response_body);
+  write(reported);
 }
 
 /// Sends a response with the headers in response_headers.

@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "framework/service_registry.hpp"
+#include "model/unexpected_error.hpp"
 
 namespace p2p {
 namespace {
@@ -31,13 +32,13 @@ OwnCopies::OwnCopies(NodeContext& node)
       calls_(node.services.home_runner().stats().table()),
       history_(calls_, node.clock.now(), node.clock.wall()) {}
 
-Value OwnCopies::copies(const std::string& service) const {
+Value OwnCopies::copies(const std::string& service, Role reader) const {
   auto counters = calls_by_service(calls_);
   Value all = Value::object();
   for (const std::string& name : service.empty() ? node_.services.names() : std::vector{service})
     if (const ServiceSlot* slot = node_.services.find(name))
       all.set(name, own_copy(node_.view.local_service(name), *slot, counters[slot->service]));
-  return all;
+  return without_exceptions(std::move(all), reader);
 }
 
 Value OwnCopies::activity(const std::string& service, std::int64_t steps, std::int64_t width) const {

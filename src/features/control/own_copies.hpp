@@ -16,7 +16,7 @@ class OwnCopies final : public system_service::ServiceReports {
 
   void tick() { history_.tick(node_.clock.now()); }
 
-  [[nodiscard]] Value copies(const std::string& service) const override;
+  [[nodiscard]] Value copies(const std::string& service, Role reader) const override;
   [[nodiscard]] Value activity(const std::string& service, std::int64_t steps,
                                std::int64_t width) const override;
 

@@ -15,6 +15,7 @@
 #include "audit/node_audit.hpp"
 #include "base/log/log.hpp"
 #include "base/time/clock.hpp"
+#include "model/unexpected_error.hpp"
 #include "telemetry/trace_ring.hpp"
 
 namespace p2p {
@@ -48,7 +49,9 @@ class OwnRecords final : public system_service::NodeRecords {
   [[nodiscard]] Value verify_audit() const override;
   [[nodiscard]] std::vector<Value> read_calls(const system_service::CallFilter& filter) const override;
   [[nodiscard]] Value load() const override { return sources_.load(); }
-  [[nodiscard]] Value problems() const override { return sources_.problems(); }
+  [[nodiscard]] Value problems(Role reader) const override {
+    return without_exceptions(sources_.problems(), reader);
+  }
   /// Ends the calls that follow the log. Their callers go on elsewhere, or later.
   void end_log_readers();
 

@@ -8,6 +8,7 @@
 #include "base/json/json.hpp"
 #include "framework/viewer_reason.hpp"
 #include "model/method_path.hpp"
+#include "model/unexpected_error.hpp"
 
 namespace p2p {
 namespace {
@@ -182,8 +183,9 @@ NodeEvents::Service NodeEvents::snapshot_of(const ServiceSlot& slot) {
   service.pending = slot.pending;
   const bool failed =
       slot.has_given_up || slot.status == ServiceStatus::failed || slot.status == ServiceStatus::error;
-  if (failed && slot.reason) service.failure = for_viewers(*slot.reason).text();
-  if (!failed && slot.update_reason) service.failure = for_viewers(*slot.update_reason).text();
+  if (failed && slot.reason) service.failure = without_exception(for_viewers(*slot.reason).text());
+  if (!failed && slot.update_reason)
+    service.failure = without_exception(for_viewers(*slot.update_reason).text());
   return service;
 }
 

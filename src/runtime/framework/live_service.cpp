@@ -39,7 +39,7 @@ FailureReason initialize_failure(std::string message) {
 }
 
 FailureReason initialize_threw(const std::exception_ptr& thrown) {
-  FailureReason reason = initialize_failure("initialize() failed: " + exception_text(thrown));
+  FailureReason reason = initialize_failure("initialize() failed: " + marked_exception_text(thrown));
   try {
     std::rethrow_exception(thrown);
   } catch (const Error& error) {

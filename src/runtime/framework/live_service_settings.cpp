@@ -39,7 +39,7 @@ void LiveService::apply(ServiceSettings settings, std::function<void(std::option
         const std::string what =
             (was_replaced ? "config_changed() failed: "
                           : "the service's running calls on other threads did not end: ") +
-            exception_text(error);
+            marked_exception_text(error);
         done(FailureReason{"config", what + "; the old settings remain in force", settings.file, 0, 0, {}});
       });
 }

@@ -157,7 +157,7 @@ TEST_F(StopFirst, if_the_new_version_fails_the_old_one_is_restarted_with_its_sta
   node.executor.advance(1s);
   EXPECT_EQ(held.response, R"(ok "a1")");
   EXPECT_EQ(node.status("a"), "running");
-  EXPECT_EQ(node.update("a"), "initialize() failed: port taken");
+  EXPECT_EQ(node.update("a"), "initialize() failed: unexpected exception: port taken");
   EXPECT_EQ(got, Value(5));
   EXPECT_EQ(node.events, (Events{"start a1", "cleanup a1", "take over a2", "start a2", "destroy a1",
                                  "take over a1", "start a1", "destroy a2"}));
@@ -192,7 +192,7 @@ TEST_F(StopFirst, when_neither_starts_the_folder_is_tried_again_later) {
              initialize([](Planned&) -> Task<> { throw std::runtime_error("port taken"); }));
   node.executor.advance(100ms);
   EXPECT_EQ(node.status("a"), "error");
-  EXPECT_EQ(node.reason("a"), "initialize() failed: not twice");
+  EXPECT_EQ(node.reason("a"), "initialize() failed: unexpected exception: not twice");
   EXPECT_TRUE(node.call("a/version").starts_with("unavailable: "));
   node.executor.advance(2s);
   EXPECT_EQ(node.retries, Events{"a"});

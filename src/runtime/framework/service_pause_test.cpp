@@ -77,7 +77,7 @@ TEST_F(Pause, when_the_new_version_fails_the_waiting_calls_run_in_the_old_one) {
   gate.open();
   node.executor.advance(100ms);
   EXPECT_EQ(held.response, R"(ok "a1")");
-  EXPECT_EQ(node.update("a"), "initialize() failed: no database");
+  EXPECT_EQ(node.update("a"), "initialize() failed: unexpected exception: no database");
   EXPECT_EQ(node.count("cleanup a1"), 0);
 }
 

@@ -61,7 +61,7 @@ std::optional<FailureReason> restore_state(ServiceSlot& at, LiveService& to) {
                                                            : std::exchange(at.handed_over_state, Value()));
   } catch (...) {
     return FailureReason{
-        "take_over", "take_over() failed: " + exception_text(std::current_exception()), {}, 0, 0, {}};
+        "take_over", "take_over() failed: " + marked_exception_text(std::current_exception()), {}, 0, 0, {}};
   }
   return std::nullopt;
 }

@@ -161,7 +161,7 @@ TEST_F(ServiceRegistryTest, a_start_that_throws_is_tried_again_after_1_2_4_and_8
     const auto tries = node.retries.size();
     node.offer("a", "a1", broken());
     EXPECT_EQ(node.status("a"), "error");
-    EXPECT_EQ(node.reason("a"), "initialize() failed: no database");
+    EXPECT_EQ(node.reason("a"), "initialize() failed: unexpected exception: no database");
     EXPECT_FALSE(node.services.describe("a")["retry_at"].is_null());
     node.executor.advance(pause - 1ms);
     EXPECT_EQ(node.retries.size(), tries);
@@ -187,7 +187,7 @@ TEST_F(ServiceRegistryTest, a_service_that_is_always_retried_is_failed_between_i
     node.executor.advance(30s);
     ASSERT_EQ(node.retries.size(), tries);
   }
-  EXPECT_EQ(node.reason("a"), "initialize() failed: no database; retrying every 30 s");
+  EXPECT_EQ(node.reason("a"), "initialize() failed: unexpected exception: no database; retrying every 30 s");
   node.offer("a", "a1");
   EXPECT_EQ(node.status("a"), "running");
 }
@@ -302,7 +302,8 @@ TEST_F(ServiceRegistryTest, errors_of_a_failed_service_have_retry_after) {
   FakeCall call;
   node.rpc.call(FakeNode::request("a/version"), call);
   EXPECT_EQ(call.error->code(), Errc::unavailable);
-  EXPECT_EQ(call.error->message(), "service a is not running: initialize: initialize() failed: no database");
+  EXPECT_EQ(call.error->message(),
+            "service a is not running: initialize: initialize() failed: unexpected exception: no database");
   EXPECT_EQ(call.error->detail()["retry_after"].as_double(), 1);
   EXPECT_EQ(call.error->detail()["status"], Value("error"));
 }
@@ -325,7 +326,7 @@ TEST_F(ServiceRegistryTest, a_changed_file_cancels_the_retries_and_resets_their_
 
 TEST_F(ServiceRegistryTest, an_exception_from_a_start_that_is_no_coroutine_is_handled) {
   node.offer("a", "a1", initialize([](Planned&) -> Task<> { throw Error(Errc::conflict, "at once"); }));
-  EXPECT_EQ(node.reason("a"), "initialize() failed: at once");
+  EXPECT_EQ(node.reason("a"), "initialize() failed: unexpected exception: at once");
 }
 
 TEST_F(ServiceRegistryTest, a_start_that_throws_something_other_than_an_exception_is_handled) {

@@ -91,7 +91,7 @@ TEST_F(ServiceReload, a_version_that_fails_to_start_never_replaces_a_running_one
   node.offer("a", "a2", initialize([](Planned&) -> Task<> { throw std::runtime_error("no database"); }));
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
   EXPECT_EQ(node.status("a"), "running");
-  EXPECT_EQ(node.update("a"), "initialize() failed: no database");
+  EXPECT_EQ(node.update("a"), "initialize() failed: unexpected exception: no database");
   EXPECT_TRUE(node.log.has("the old version keeps running")) << node.log.text();
   node.services.report_failure("a", {"compile", "expected ';'", "a/main.cpp", 3, 1, {}});
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");

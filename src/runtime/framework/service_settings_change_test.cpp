@@ -33,8 +33,9 @@ TEST_F(Settings, a_config_that_the_service_refuses_is_rolled_back_and_reported) 
   next.methods["version"].role = Role::admin;
   EXPECT_TRUE(apply(std::move(next)));
   EXPECT_EQ(object.config["number"], Value(4));
-  EXPECT_EQ(node.update("a"),
-            "config_changed() failed: number is too large; the old settings remain in force");
+  EXPECT_EQ(
+      node.update("a"),
+      "config_changed() failed: unexpected exception: number is too large; the old settings remain in force");
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")") << "of the rest nothing was put in force either";
 }
 

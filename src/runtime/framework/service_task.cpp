@@ -3,6 +3,7 @@
 #include <limits>
 
 #include "base/secrets/known_secrets.hpp"
+#include "model/unexpected_error.hpp"
 
 namespace p2p {
 namespace {
@@ -24,6 +25,20 @@ std::string exception_text(const std::exception_ptr& error) {
   } catch (...) {
     return "an exception that is not a std::exception";
   }
+}
+
+std::string marked_exception_text(const std::exception_ptr& error) {
+  bool is_marked = false;
+  try {
+    std::rethrow_exception(error);
+  } catch (const Error& raised) {
+    is_marked = is_unexpected(raised);
+  } catch (const std::exception&) {
+    is_marked = true;
+  } catch (...) {
+    is_marked = false;  // it has no text
+  }
+  return std::string(is_marked ? exception_heading : "") + exception_text(error);
 }
 
 ServiceTask::ServiceTask(CallRunner& runner, CallerPtr identity, std::string name)

@@ -18,6 +18,8 @@ namespace p2p {
 
 /// The message of an exception that a service threw.
 [[nodiscard]] std::string exception_text(const std::exception_ptr& error);
+/// The same for a FailureReason: after `exception_heading`, unless the service has raised it on purpose.
+[[nodiscard]] std::string marked_exception_text(const std::exception_ptr& error);
 
 class ServiceTask final : private detail::Completion {
  public:

@@ -489,8 +489,9 @@ void ServiceHost::on_notification(std::string_view method, Value params, std::si
     const Value &message = params["message"], &file = params["file"];
     if (file.is_string()) params.set("file", launch_.folder + '/' + file.as_string());
     if (declared_) log_traceback(params);  // otherwise it is logged with the response of the waiting call
-    Error why(Errc::unavailable, message.is_string() ? message.as_string() : "it has failed",
-              std::move(params));
+    std::string text = message.is_string() ? message.as_string() : "it has failed";
+    if (params["unexpected"] == Value(true)) text.insert(0, exception_heading);
+    Error why(Errc::unavailable, std::move(text), std::move(params));
     return declared_ ? fail_start(std::move(why)) : on_response(start_call_id, fail(std::move(why)));
   }
   if (method == "$/item" && call != calls_.end()) {

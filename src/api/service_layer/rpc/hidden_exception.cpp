@@ -9,7 +9,12 @@
 namespace p2p {
 
 std::optional<Error> hide_exception(ApiContext& api, const FailedCall& call, const Error& error) {
-  if (call.caller_role == Role::admin || !is_unexpected(error)) return std::nullopt;
+  if (call.caller_role == Role::admin) return std::nullopt;
+  if (!is_unexpected(error)) {
+    if (!error.message().contains(exception_heading)) return std::nullopt;
+    return Error(error.code(), without_exception(error.message()),
+                 without_exceptions(error.detail(), Role::viewer));
+  }
   const std::string id = trace_text(call.trace);
   const Value& node = error.detail()["node_id"];
   const LogScope scope({.trace = call.trace, .span = 0});

@@ -11,6 +11,7 @@
 
 #include "framework/overridden_hooks.hpp"
 #include "hosting/libraries/shared_object.hpp"
+#include "model/unexpected_error.hpp"
 
 namespace p2p {
 namespace {
@@ -163,7 +164,7 @@ HostingResult<BaseService*> create_object(const PluginEntry& entry) {
     if (BaseService* object = entry.create()) return object;
     return failed_step("load", "the constructor returned no object");
   } catch (const std::exception& error) {
-    return failed_step("load", std::string("the constructor threw: ") + error.what());
+    return failed_step("load", "the constructor threw an " + std::string(exception_heading) + error.what());
   } catch (...) {
     return failed_step("load", "the constructor threw an exception that is not a std::exception");
   }

@@ -114,7 +114,8 @@ TEST(BuiltinInstance, creates_the_object_and_destroys_it_when_unloaded) {
 
 TEST(BuiltinInstance, an_exception_in_the_constructor_is_reported) {
   const PluginEntry entry = entry_of<Throwing>("system");
-  EXPECT_EQ(builtin_instance(entry).error().text(), "load: the constructor threw: no disk");
+  EXPECT_EQ(builtin_instance(entry).error().text(),
+            "load: the constructor threw an unexpected exception: no disk");
 }
 
 }  // namespace

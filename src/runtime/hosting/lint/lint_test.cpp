@@ -207,7 +207,8 @@ TEST_F(Lint, a_constructor_that_exits_or_throws_is_reported) {
   EXPECT_NE(text_of("ends").find("error: the service exited with status 0 during"), std::string::npos);
   put("throws/main.cpp", service_with("  Run() { throw Error(Errc::unavailable, \"no disk\"); }\n"));
   EXPECT_EQ(text_of("throws"),
-            "services/throws: error: the constructor threw: no disk\nthrows: 1 error, 0 warnings\n");
+            "services/throws: error: the constructor threw an unexpected exception: no disk\nthrows: 1 "
+            "error, 0 warnings\n");
 }
 
 TEST_F(Lint, a_default_of_the_wrong_type_is_an_error) {
