@@ -12,6 +12,7 @@
 
 #include "cli/commands/backup/contents.hpp"
 #include "data_archive/restore_folder.hpp"
+#include "launcher/launch_request.hpp"
 
 namespace p2p::backup {
 
