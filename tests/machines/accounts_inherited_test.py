@@ -66,6 +66,14 @@ class Inherited(AccountCase):
         self.ctl.run(f"systemctl restart {NODE}")
         self.assert_has_own("plain")
 
+    def test_status_says_that_the_launcher_is_off(self):
+        self.write("stranded", "")
+        self.roll_out("stranded")
+        self.assertNotIn("the launcher is off", self.ctl.run("p2p_admin status", code=None).out)
+        self.ctl.run("systemctl stop p2p-admin-launch.socket")
+        self.addCleanup(self.ctl.run, "systemctl start p2p-admin-launch.socket")
+        self.assertIn("the launcher is off", self.ctl.run("p2p_admin status", code=None).out)
+
     def test_scaling_and_restarts_keep_the_account(self):
         pid = self.answering("scaled")["pid"]
         self.ctl.run("p2p_admin deploy scale scaled 1 --yes --healthy-for 0s")
@@ -78,7 +86,7 @@ class Inherited(AccountCase):
         self.deploy_again("updated")
         self.assert_has_own("updated")
         self.call("updated.append", text="after")
-        self.ctl.run("p2p_admin deploy rollback updated --yes")
+        self.assertIn("shares the node's account again", self.ctl.run("p2p_admin deploy rollback updated --yes 2>&1").out)
         self.assert_shares("updated")
         self.assertEqual(self.shell("updated", "cat $DATA/lines").split(), ["before", "after"])
 

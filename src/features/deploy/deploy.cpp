@@ -129,6 +129,7 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, co
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   loaded.is_node_stopping = node.is_stopping;
   loaded.inherits_account = node.loader.shares_inherited_account(name);
+  loaded.inherited_versions = node.loader.inherited_versions(name);
   loaded.is_renewing = node.loader.is_renewing(name);
   loaded.has_data = data.sight(name).has_files;
   const ServiceSlot* const slot = node.services.find_folder(name);

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,6 +57,11 @@ class ServiceLoader {
   [[nodiscard]] virtual bool shares_inherited_account(const std::string& /*folder*/) const { return false; }
   /// The folders for which that is true.
   [[nodiscard]] virtual std::vector<std::string> inherited_services() const { return {}; }
+  [[nodiscard]] virtual std::set<std::string> inherited_versions(const std::string& /*folder*/) const {
+    return {};
+  }
+  /// Whether a service runs under its own account, and could not be started again because the launcher is off.
+  [[nodiscard]] virtual bool misses_launcher() const { return false; }
   /// Returns true if the service has to be loaded again, because its account changes.
   [[nodiscard]] virtual bool follow_renewal(const std::string& /*folder*/, Renewal /*step*/,
                                             const std::string& /*package*/) {

@@ -117,6 +117,8 @@ class ServicesFolder final : public ServiceLoader {
     return p2p::require_own_account(settings_.accounts, folder);
   }
   [[nodiscard]] bool shares_inherited_account(const std::string& folder) const override;
+  [[nodiscard]] std::set<std::string> inherited_versions(const std::string& folder) const override;
+  [[nodiscard]] bool misses_launcher() const override;
   [[nodiscard]] std::vector<std::string> inherited_services() const override;
   [[nodiscard]] bool follow_renewal(const std::string& folder, Renewal step,
                                     const std::string& package) override;

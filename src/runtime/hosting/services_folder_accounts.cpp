@@ -1,6 +1,7 @@
 // The part of ServicesFolder for services that change their account.
 #include <fmt/format.h>
 
+#include "host/launcher_client.hpp"
 #include "hosting/accounts/account_data.hpp"
 #include "hosting/services_folder.hpp"
 
@@ -85,6 +86,20 @@ std::vector<std::string> ServicesFolder::inherited_services() const {
   for (const auto& [name, at] : folders_)
     if (shares_inherited_account(name)) names.push_back(name);
   return names;
+}
+
+std::set<std::string> ServicesFolder::inherited_versions(const std::string& folder) const {
+  if (!settings_.accounts.inherited) return {};
+  return settings_.accounts.inherited->kept_versions(folder);
+}
+
+bool ServicesFolder::misses_launcher() const {
+  const auto has_account = [this](const auto& folder) {
+    const ServiceSlot* const slot = registry_.find_folder(folder.first);
+    return slot != nullptr && slot->running != nullptr &&
+           !slot->running->instance().confinement().account.empty();
+  };
+  return std::ranges::any_of(folders_, has_account) && !is_launcher_running();
 }
 
 bool ServicesFolder::follow_renewal(const std::string& folder, Renewal step, const std::string& package) {

@@ -52,6 +52,7 @@ enum class ProblemCode : std::uint8_t {
   copy_avoided,
   process_left_behind,
   account_inherited,
+  launcher_off,
   service_versions_differ,
   services_folder_invalid,
   service_raised,

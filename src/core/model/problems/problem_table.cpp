@@ -185,6 +185,12 @@ constexpr ProblemType all[]{
      .remedy = "Deploy it again, even with unchanged files. If it needs the node's rights, first set "
                "`isolation = \"process\"`. For a folder that was put there by hand, you can set `isolation = \"auto\"` "
                "instead of deploying it."},
+    {.code = launcher_off, .name = "launcher_off", .kind = "launcher", .is_warning = true,
+     .subject = "the launcher is off",
+     .text = "the launcher is off, so services with their own accounts cannot be restarted or updated; run "
+             "`sudo systemctl enable --now p2p-admin-launch.socket`",
+     .meaning = "Services still run under their own accounts, but the socket through which they are started is off.",
+     .remedy = "Run `sudo systemctl enable --now p2p-admin-launch.socket` on that machine."},
     {.code = service_versions_differ, .name = "service_versions_differ", .kind = "versions", .is_of_cluster = true,
      .names = &ProblemScope::service, .caused_by = partial_upgrade,
      .meaning = "The copies of a service have different versions or files.",

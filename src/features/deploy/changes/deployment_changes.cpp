@@ -352,6 +352,7 @@ Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& pla
     return fail(permitted.error());
   add_failover_warnings(node_, planned, warnings);
   if (auto account = new_account_warning(planned, nodes)) warnings.push_back(*std::move(account));
+  if (auto account = returned_account_warning(planned, nodes)) warnings.push_back(*std::move(account));
   return warnings;
 }
 

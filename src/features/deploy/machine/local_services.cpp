@@ -145,6 +145,7 @@ void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted&
 void LocalServices::add_problems(std::vector<FeatureProblem>& all) const {
   for (const std::string& folder : node_.loader.inherited_services())
     all.push_back(make_problem(ProblemCode::account_inherited, {folder}));
+  if (node_.loader.misses_launcher()) all.push_back(make_problem(ProblemCode::launcher_off, {}));
   for (const Deployment& deployment : table_.snapshot().deployments) {
     const ServiceReport report = keeper_.report(deployment.service);
     if (report.readiness() == Readiness::lacks_store)

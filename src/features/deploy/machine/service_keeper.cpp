@@ -261,6 +261,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   report.has_data = loaded.has_data;
   report.is_by_hand = !is_ours && loaded.state != LoadedState::absent;
   report.inherits_account = loaded.inherits_account;
+  report.inherited_versions = loaded.inherited_versions;
   if (found == services_.end()) return report;
   const Service& service = found->second;
   report.is_changing_account = loaded.is_renewing || service.changes_account;

@@ -63,6 +63,7 @@ class ServiceKeeper final : public StoreProblems {
     bool is_node_stopping = false;
     std::optional<bool> has_data{};                      ///< as in ServiceReport
     bool inherits_account = false, is_renewing = false;  ///< as in ServiceLoader
+    std::set<std::string> inherited_versions{};          ///< likewise
     // Only of programs.
     bool is_program = false, is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
     std::string proxy_failure{};                                           ///< likewise

@@ -352,6 +352,21 @@ Deployment plan_skipped_removal(const std::string& service, const FleetNodes& fl
   return next;
 }
 
+std::optional<std::string> returned_account_warning(const Deployment& next, const FleetNodes& fleet) {
+  if (!next.rollout.is_rollback || next.rollout.is_rolling_back) return std::nullopt;
+  std::vector<std::string> returning;
+  for (const RolloutNode& part : next.rollout.nodes) {
+    const FleetNode* const node = find_node(fleet, part.id);
+    const ServiceReport* const report = node == nullptr ? nullptr : node->report(next.service);
+    if (report != nullptr && !report->inherits_account &&
+        report->inherited_versions.contains(next.rollout.package))
+      returning.push_back(part.id);
+  }
+  if (returning.empty()) return std::nullopt;
+  return fmt::format("{} {} is from before the upgrade, so it shares the node's account again on {}",
+                     next.service, short_hash(next.rollout.package), names_text(returning));
+}
+
 std::optional<std::string> new_account_warning(const Deployment& next, const FleetNodes& fleet) {
   if (!next.rollout.renews_account || next.rollout.is_rolling_back) return std::nullopt;
   std::vector<std::string> sharing;

@@ -36,6 +36,9 @@ struct Author {
 
 /// If `next` takes the service out of an account that it has inherited.
 [[nodiscard]] std::optional<std::string> new_account_warning(const Deployment& next, const FleetNodes& fleet);
+/// For a rollback to a version that had the node's account.
+[[nodiscard]] std::optional<std::string> returned_account_warning(const Deployment& next,
+                                                                  const FleetNodes& fleet);
 
 [[nodiscard]] Error no_deployment(const std::string& service);
 

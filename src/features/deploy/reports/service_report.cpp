@@ -46,6 +46,14 @@ std::optional<ReleaseRun> release_run_in(const Value& value) {
 }
 
 /// The hash of a package, or nothing. It comes from another node, and is kept in the table of deployments.
+std::set<std::string> versions_in(const Value& list) {
+  constexpr std::size_t max_versions = 64, hash_digits = 64;
+  std::set<std::string> versions;
+  for (std::size_t i = 0; i < std::min(list.size(), max_versions); ++i)
+    versions.insert(list[i].get<std::string>().substr(0, hash_digits));
+  return versions;
+}
+
 std::string package_in(const Value& value) {
   const auto hash = value.get<std::string>();
   if (!hash.empty() && !is_package_hash(hash))
@@ -102,6 +110,8 @@ Value ServiceReport::to_value() const {
   if (is_node_stopping) value.set("node_stopping", true);
   if (inherits_account) value.set("inherits_account", true);
   if (is_changing_account) value.set("changing_account", true);
+  if (!inherited_versions.empty())
+    value.set("inherited_versions", Array(inherited_versions.begin(), inherited_versions.end()));
   if (has_data) value.set("has_data", *has_data);
   return value;
 }
@@ -131,6 +141,7 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .is_node_stopping = value["node_stopping"].get<bool>(),
         .inherits_account = value["inherits_account"].get<bool>(),
         .is_changing_account = value["changing_account"].get<bool>(),
+        .inherited_versions = versions_in(value["inherited_versions"]),
         .output = value["output"].get<std::string>().substr(0, 4096),
         .is_stopping = value["stopping"].get<bool>(),
         .ends_with_node = value["ends_with_node"].get<bool>(),

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -55,6 +56,7 @@ struct ServiceReport {
   bool is_node_stopping = false;     ///< the report says nothing about the version then
   bool inherits_account = false;     ///< it shares the node's account, as it did before the upgrade
   bool is_changing_account = false;  ///< a rollback would have to give it that account again, or is doing so
+  std::set<std::string> inherited_versions{};  ///< the packages that get the node's account there
   // Only of programs.
   std::string output{};         ///< the last lines of one that has failed
   bool is_stopping = false;     ///< some version still lingers or stops

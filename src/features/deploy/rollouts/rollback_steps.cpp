@@ -31,15 +31,17 @@ ReturnState return_state(const Deployment& deployment, const RolloutNode& node,
     return ReturnState::not_concerned;
   if (progress.has_report && progress.report.is_changing_account) return ReturnState::under_way;
   // If only the selection was changed, only the added nodes have something to undo.
-  if (previous == rejected &&
+  const bool returns_account = previous == rejected && deployment.rollout.renews_account &&
+                               progress.has_report && progress.report.inherited_versions.contains(previous);
+  if (previous == rejected && !returns_account &&
       (progress.is_selected || deployment.canaries.contains(node.id) || !node.before.empty()))
     return ReturnState::not_concerned;
   if (!progress.has_report)
     return node.outcome == RolloutNode::Outcome::skipped ? ReturnState::not_concerned
                                                          : ReturnState::under_way;
   const ServiceReport& report = progress.report;
-  if (report.package == rejected || report.wanted == rejected || report.is_stopping)
-    return ReturnState::under_way;
+  const bool has_rejected = !returns_account && (report.package == rejected || report.wanted == rejected);
+  if (has_rejected || report.is_stopping) return ReturnState::under_way;
   switch (report.state) {
     case ServiceState::absent: return ReturnState::not_concerned;
     case ServiceState::failed:

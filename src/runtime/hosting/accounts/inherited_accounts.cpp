@@ -81,6 +81,14 @@ std::set<std::string> InheritedAccounts::services() const {
   return names;
 }
 
+std::set<std::string> InheritedAccounts::kept_versions(const std::string& service) const {
+  const std::scoped_lock lock(mutex_);
+  std::set<std::string> kept;
+  for (const auto& [key, state] : versions_)
+    if (key.first == service && state == State::kept) kept.insert(key.second);
+  return kept;
+}
+
 bool InheritedAccounts::begin_renewal(const std::string& service, const std::string& version) {
   const std::scoped_lock lock(mutex_);
   const auto found = versions_.find({service, version});

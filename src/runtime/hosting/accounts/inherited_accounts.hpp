@@ -32,6 +32,8 @@ class InheritedAccounts {
   [[nodiscard]] bool keeps_account(const std::string& service, const std::string& version) const;
   [[nodiscard]] bool is_being_renewed(const std::string& service) const;
   [[nodiscard]] std::set<std::string> services() const;
+  /// Those for which `keeps_account` is true.
+  [[nodiscard]] std::set<std::string> kept_versions(const std::string& service) const;
 
   /// A rollout brings this version, so it gets its own account for now. False if it had no other.
   bool begin_renewal(const std::string& service, const std::string& version);
