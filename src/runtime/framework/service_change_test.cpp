@@ -46,10 +46,11 @@ TEST_F(HandOver, a_new_version_that_refuses_the_state_is_dropped_and_the_old_one
   node.offer("a", "a1", hands_over(Value(1)));
   Value got;
   node.offer("a", "a2", takes_over(got, [] { throw std::runtime_error("too new"); }));
-  EXPECT_TRUE(node.log.has(
-      "take_over() failed: too new; the new version was rejected, and the old version keeps running"))
+  EXPECT_TRUE(
+      node.log.has("take_over() failed: unexpected exception: too new; the new version was rejected, and the "
+                   "old version keeps running"))
       << node.log.text();
-  EXPECT_EQ(node.update("a"), "take_over() failed: too new");
+  EXPECT_EQ(node.update("a"), "take_over() failed: unexpected exception: too new");
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
   EXPECT_EQ(node.loaded, (Events{"a a1", "a refused"}));
   node.executor.advance(1s);
@@ -175,7 +176,7 @@ TEST_F(StopFirst, when_the_new_version_refuses_the_state_the_old_one_gets_it_bac
   node.offer("a", "a1", stop_first(), std::move(old));
   node.offer("a", "a2", stop_first(), takes_over(refused, [] { throw std::runtime_error("too new"); }));
   node.executor.advance(1s);
-  EXPECT_EQ(node.update("a"), "take_over() failed: too new");
+  EXPECT_EQ(node.update("a"), "take_over() failed: unexpected exception: too new");
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
   EXPECT_EQ(got, Value(5));
   EXPECT_EQ(node.count("start a2"), 0);

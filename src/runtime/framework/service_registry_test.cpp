@@ -326,7 +326,7 @@ TEST_F(ServiceRegistryTest, a_changed_file_cancels_the_retries_and_resets_their_
 
 TEST_F(ServiceRegistryTest, an_exception_from_a_start_that_is_no_coroutine_is_handled) {
   node.offer("a", "a1", initialize([](Planned&) -> Task<> { throw Error(Errc::conflict, "at once"); }));
-  EXPECT_EQ(node.reason("a"), "initialize() failed: unexpected exception: at once");
+  EXPECT_EQ(node.reason("a"), "initialize() failed: at once");
 }
 
 TEST_F(ServiceRegistryTest, a_start_that_throws_something_other_than_an_exception_is_handled) {
