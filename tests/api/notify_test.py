@@ -118,10 +118,12 @@ class Webhooks(NotifyCase):
         api.set("first-password")
         ops = self.receiver("ops", "--after", "1s")
         api.set("refused-value", "undone")
-        ops.wait("failed", "cannot log in", kind="variable")
+        ops.wait("failed", "config_changed() failed: unexpected exception", kind="variable")
+        self.assertNotIn("cannot log in", ops.texts())
         telegram = self.receiver("telegram", "--on", "failed", suffix="/bot1:x/sendMessage?chat_id=-100")
         (folder := self.folders.path / "blog").mkdir()
-        for name, text in python_service(f"\n    async def initialize(self):\n        raise OSError('{MARKUP}')\n").items():
+        refusal = f"\n    async def initialize(self):\n        raise RpcError(Errc.conflict, '{MARKUP}')\n"
+        for name, text in python_service(refusal).items():
             harness.write(folder / name, text)
         self.cli("deploy", folder, "--yes", code=7)
         ops.wait("failed", MARKUP, service="blog")

@@ -8,6 +8,7 @@
 #include "feature/job_spec.hpp"
 #include "feature/placements.hpp"
 #include "model/selection_arguments.hpp"
+#include "model/unexpected_error.hpp"
 #include "model/value_text.hpp"
 #include "notify/cluster_files.hpp"
 #include "notify/notify_feature.hpp"
@@ -74,7 +75,8 @@ Result<void> Notifier::report(const FailedWork& work) {
   const std::uint64_t before = ledger_.changes();
   for (const NotifyReceiver& to : table_.snapshot().receivers)
     if (to.wants(NotifyReceiver::Event::failed) && !(to.skips_watched && work.was_watched))
-      NotifyOutbox{ledger_, to.name}.add(work.id, "failed", work.text, work.details, node_.clock.wall());
+      NotifyOutbox{ledger_, to.name}.add(work.id, "failed", without_exception(work.text), work.details,
+                                         node_.clock.wall());
   if (ledger_.changes() != before) {
     reported_change_ = ledger_.changes();
     sharing_.flush();

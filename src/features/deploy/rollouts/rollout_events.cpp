@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "archive/package.hpp"
-#include "model/unexpected_error.hpp"
 #include "model/value_text.hpp"
 #include "service_layer/live_events.hpp"
 
@@ -36,7 +35,7 @@ FailedWork failed_rollout(const Deployment& deployment) {
   return {fmt::format("deploy:{}:{}:{}", deployment.service, deployment.rollout.package, deployment.at),
           fmt::format("the rollout of {} by {} {}: {}", deployment.service, deployment.by,
                       deployment.rollout.is_rolling_back ? "is being rolled back" : "has stopped",
-                      without_exception(first_line(deployment.rollout.error))),
+                      first_line(deployment.rollout.error)),
           {{"kind", "deployment"}, {"service", deployment.service}, {"by", deployment.by}}};
 }
 
