@@ -54,7 +54,8 @@ struct Option {
   ValueKind value_kind = ValueKind::any;
   std::string_view choices{};  ///< "table|wide|json": other values are rejected
   bool repeatable = false;
-  bool list = false;  ///< repeatable, and one value may be a comma-separated list
+  bool list = false;       ///< repeatable, and one value may be a comma-separated list
+  bool is_hidden = false;  ///< accepted, but left out of the help, the manual and completion
 
   [[nodiscard]] bool is_flag() const noexcept { return value.empty(); }
   /// The long name without its dashes, by which a handler reads it (invocation.hpp).
