@@ -48,15 +48,14 @@ class Names(ApplyCase):
     def test_a_forgotten_option_does_not_silently_change_what_a_service_runs(self):
         folder = self.folder("mail")
         self.hub.run("deploy", folder, *ON_WEB1)
-        self.assertIn("worker.toml replaces the settings from service.toml",
-                      self.hub.ran("deploy", folder, "--file", "worker.toml", "--dry-run", *ON_WEB1).stderr)
+        self.assertIn("--accept removal:mail", self.printed(self.hub.ran("deploy", folder, "--file", "worker.toml", *ON_WEB1), 1))
         worker = ("deploy", folder, "--name", "mailer", *ON_WEB1)
         self.hub.run(*worker, "--file", "worker.toml")
         with self.nothing_written():
             refused = self.hub.ran(*worker)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("mailer was deployed with --file worker.toml", refused.stderr)
-        self.hub.run(*worker, "--file", "service.toml")
+        self.hub.run(*worker, "--file", "service.toml", "--accept", "removal")
         self.wait_for_starts("mailer", "worker", "web")
         self.hub.run(*worker, "--dry-run")
         self.hub.run("deploy", "rollback", "mailer", "--yes")

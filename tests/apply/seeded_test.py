@@ -77,7 +77,8 @@ class Seeded(ApplyCase):
                 ["var", "set", f"{name}={entry['value']}", "--node", *entry["nodes"], "--for", *entry["for"], "--force"]
                 for entry in wanted]
         if section == "deployments":
-            return [["deploy", self.folders[wanted["package"]], "--node", *wanted["select"]["nodes"], "--healthy-for", "0s"]]
+            return [["deploy", self.folders[wanted["package"]], "--node", *wanted["select"]["nodes"], "--healthy-for", "0s",
+                     "--accept", "removal"]]
         if section == "runbooks":
             options = given(description=wanted.get("description"), **wanted.get("schedule", {}))
             return [["runbook", "set", name, *(f"--{key}={value}" for key, value in options.items()),
