@@ -6,8 +6,11 @@ import unittest
 
 from mcp_kit import LONG_LINE, NO_REDIS, Assistant
 from testbed.local.cluster_kit import ClusterCase
-from testbed.local.node import write
+from testbed.local.deployed_service import SOURCE
+from testbed.local.node import run_program, write
 from testbed.wire import until
+
+ALL = {"select": {"nodes": ["*"]}}
 
 
 class TwoNodes(ClusterCase):
@@ -26,7 +29,8 @@ class TwoNodes(ClusterCase):
         self.assertEqual({node["node_id"] for node in listed}, {first.id, second.id})
         for node in (first, second):
             self.assertEqual(assistant.use("system-ping", _node=node.id)["structuredContent"]["node_id"], node.id)
-        self.assertTrue(assistant.use("system-ping", _node="web-9")["isError"])
+        for name in ("web-9", "", None):
+            self.assertTrue(assistant.use("system-ping", _node=name)["isError"])
 
         rows = assistant.use("broadcast", tool="system-ping")["structuredContent"]["results"]
         self.assertEqual({row["node_id"]: row["outcome"] for row in rows}, {first.id: "ok", second.id: "ok"})
@@ -34,9 +38,9 @@ class TwoNodes(ClusterCase):
         self.assertEqual([row["node_id"] for row in rows], [second.id])
         self.assertFalse(assistant.use("broadcast", tool="system-ping").get("isError"))
         self.assertTrue(assistant.use("broadcast", tool="system-ping", nodes=["nobody-*"])["isError"])
-        empty = assistant.use("broadcast", tool="system-ping", nodes=[])
-        self.assertTrue(empty["isError"])
-        self.assertIn("the list is empty", empty["content"][0]["text"])
+        for selectors in ({"nodes": []}, {"nodes": None}, {"labels": []}, {"nodes": ["!nobody"]}):
+            refused = assistant.use("broadcast", tool="system-ping", **selectors)
+            self.assertEqual((refused["isError"], refused.get("structuredContent")), (True, None), selectors)
         partly = assistant.use("broadcast", tool="system-ping", nodes=[first.id, "nobody"])
         self.assertEqual((partly["isError"], partly["structuredContent"]["success_count"]), (True, 1))
         wrong = assistant.use("broadcast", tool="ping")
@@ -97,24 +101,41 @@ class Jobs(ClusterCase):
         touch = f"touch {self.mark}"
         for kind, work in (("command", touch), ("reboot", {}), ("unit", {"name": "shop", "action": "stop"}),
                            ("patch", {"security": True}), ("upgrade", {"packages": ["a" * 64]})):
-            plan = self.works("plan_job", **{kind: work})
+            plan = self.works("plan_job", **{kind: work}, **ALL)
             self.assertEqual((plan["kind"], plan["batches"]), (kind, [[self.node.id]]))
-        self.works("plan_job", reboot={}, force=True)
+        self.works("plan_job", reboot={}, force=True, **ALL)
         for option in ("keep_available", "ignore_services"):
-            self.assertTrue(self.works("plan_job", reboot={}, **{option: True})[option])
-        self.works("plan_job", patch={"reboot": True}, wait_jobs=True)
+            self.assertTrue(self.works("plan_job", reboot={}, **{option: True}, **ALL)[option])
+        self.works("plan_job", patch={"reboot": True}, wait_jobs=True, **ALL)
         self.fails("dry_run: unknown", "plan_job", command=touch, dry_run=False)
         self.fails("runs nothing", "plan_job", upgrade={"packages": ["a" * 64], "check": True})
         for name, value in (("nodes", ["web"]), ("stdin", True), ("wait_ms", 50001), ("wait_ms", "1"), ("batch", [])):
-            self.fails(name, "start_job", command=touch, **{name: value})
+            self.fails(name, "start_job", command=touch, **{name: value}, **ALL)
         self.fails("id: this argument is required", "cancel_job")
         self.fails("no job", "follow_job", id="../{id}?follow=1")
         self.fails("state: expected", "list_jobs", state="done&limit=1")
         self.fails("the list is empty", "list_facts", node=[])
+        self.fails("null", "list_facts", node=None)
+        for selection in ({}, {"select": None}, {"select": {}}, {"select": {"labels": []}}):
+            self.fails("select", "start_job", command=touch, **selection)
         self.assertEqual((self.works("list_jobs")["total"], self.mark.exists()), (0, False))
 
+    def test_a_risk_is_left_to_the_user(self) -> None:
+        """Only plans, because the node's machine is the one that runs this test."""
+        (folder := self.folders.home / "shop").mkdir()
+        write(folder / "main.py", SOURCE.format(word="one"))
+        ran = run_program(self.folders, "deploy", str(folder), "--healthy-for", "0s", "--coord", f"127.0.0.1:{self.node.port}")
+        self.assertEqual(ran[0], 0, ran)
+        self.assertEqual(self.node.post("/runbooks", {"runbooks": [{"name": "boot", "job": {"reboot": {}}}]}).status, 200)
+        for tool, arguments in (("plan_job", {"reboot": {}, **ALL}), ("runbook_boot", {"dry_run": True})):
+            refusal = self.fails("ask the user", tool, **arguments)
+            self.assertEqual([risk["accept"] for risk in refusal["risks"]], ["outage:shop"])
+            self.assertNotIn("--accept", json.dumps(refusal))
+            self.fails("ask the user", tool, accept=["outage:other"], **arguments)
+            self.assertEqual(self.works(tool, accept=["outage:shop"], **arguments)["batches"], [[self.node.id]])
+
     def test_a_failed_job_is_retried_until_it_has_succeeded(self):
-        request = {"command": f"echo run >>{self.mark}; test $(wc -l <{self.mark}) = 2", "key": "once"}
+        request = {"command": f"echo run >>{self.mark}; test $(wc -l <{self.mark}) = 2", "key": "once", **ALL}
         job = self.fails(f"Failed: {self.node.id}", "start_job", **request)["job_id"]
         self.assertTrue(self.fails(job, "start_job", **request)["repeated"])
         self.assertEqual(self.works("retry_job", id=job, dry_run=True)["batches"], [[self.node.id]])
@@ -126,7 +147,8 @@ class Jobs(ClusterCase):
         self.assertIn(("job.start", job), [(row["action"], row["object"]) for row in self.node.audit(starts=True)])
 
     def test_a_running_job_is_no_success_and_outlives_its_tool_call(self):
-        self.assistant.call("startTool", name="start_job", arguments={"command": f"echo $$ >{self.mark}; exec sleep 600"})
+        self.assistant.call("startTool", name="start_job",
+                            arguments={"command": f"echo $$ >{self.mark}; exec sleep 600", **ALL})
         until(lambda: self.mark.exists() and self.mark.read_text(), "the command runs")
         self.assistant.try_call("stopTool")
         job = self.works("list_jobs", state="running")["jobs"][0]["job_id"]
@@ -137,11 +159,11 @@ class Jobs(ClusterCase):
         self.fails("cancelled", "follow_job", id=job)
 
     def test_a_node_that_stops_ends_the_wait_and_names_the_job(self):
-        self.fails("Job ", "start_job", command=f"kill {self.node.process.pid}; exec sleep 600", wait_ms=50000)
+        self.fails("Job ", "start_job", command=f"kill {self.node.process.pid}; exec sleep 600", wait_ms=50000, **ALL)
         self.assertEqual(self.node.wait(), 0)
 
     def test_pages_of_output_have_each_line_once(self):
-        pages = [self.works("start_job", command="seq 1500")]
+        pages = [self.works("start_job", command="seq 1500", **ALL)]
         self.assertIn("remaining output", pages[0]["summary"])
         while pages[-1]["more_output"]:
             pages.append(self.works("follow_job", id=pages[0]["job_id"], after=pages[-1]["next"]))
@@ -149,7 +171,7 @@ class Jobs(ClusterCase):
         self.assertLess(max(len(json.dumps(page)) for page in pages), 40000)
 
         self.mark.write_text(f"first\n{LONG_LINE}\nlast\n")
-        pages = [self.works("start_job", command=f"cat {self.mark}")]
+        pages = [self.works("start_job", command=f"cat {self.mark}", **ALL)]
         while pages[-1]["more_output"]:
             pages.append(self.works("follow_job", id=pages[0]["job_id"], after=pages[-1]["next"]))
         self.assertEqual("".join(row["text"] + "\n" * ("continues" not in row) for page in pages for row in page["output"]),
@@ -159,18 +181,18 @@ class Jobs(ClusterCase):
     def test_roles_and_scopes_are_those_of_the_routes(self):
         names = self.READING | self.CHANGING
         self.assertEqual({name for name in names if self.tools[name]["annotations"]["readOnlyHint"]}, self.READING)
-        job = self.works("start_job", command="true")["job_id"]
+        job = self.works("start_job", command="true", **ALL)["job_id"]
         for role, more, text in (("operator", {}, "admin role"), ("admin", {"scopes": ["read:cluster"]}, "scope")):
             self.connect(role, **more)
             self.assertEqual(self.tools.keys() & {*names, "system-retry_job", "list_facts"}, {"list_facts"})
-            self.fails(text, "start_job", command=f"touch {self.mark}")
+            self.fails(text, "start_job", command=f"touch {self.mark}", **ALL)
             for tool in ("follow_job", "cancel_job", "retry_job"):
                 self.fails(text, tool, id=job)
         self.connect("admin", scopes=["admin:broadcast", "rpc:system/service_action"])
-        self.fails("scope", "start_job", command=f"touch {self.mark}")
+        self.fails("scope", "start_job", command=f"touch {self.mark}", **ALL)
         self.fails("scope", "follow_job", id=job)
         self.assertFalse(self.mark.exists())
-        self.works("start_job", unit={"name": "shop", "action": "stop"})
+        self.works("start_job", unit={"name": "shop", "action": "stop"}, **ALL)
         self.assertRegex(self.mark.with_suffix(".units").read_text(), "stop.*shop")
 
     def test_a_machine_that_is_off_makes_results_errors(self):
@@ -186,11 +208,11 @@ class Jobs(ClusterCase):
         self.fails(worker.id, "list_facts")
         self.fails(worker.id, "list_jobs")
         for tool in ("plan_job", "start_job"):
-            self.fails(f"Off: {worker.id}", tool, command="true")
+            self.fails(f"Off: {worker.id}", tool, command="true", **ALL)
 
     def test_an_unknown_outcome_is_an_error_also_when_nothing_is_retried(self):
         command = f"touch {self.mark}; while test -e {self.mark}; do sleep 0.1; done"
-        job = self.fails("still running", "start_job", command=command, wait_ms=0)["job_id"]
+        job = self.fails("still running", "start_job", command=command, wait_ms=0, **ALL)["job_id"]
         until(self.mark.exists, "the command runs")
         self.kill(self.node)
         self.mark.unlink()

@@ -74,6 +74,7 @@ Verdict judge_job(const Value& job) {
   report_machines(verdict, "Not retried, although an earlier attempt failed or has an unknown outcome",
                   machines_not_retried(job));
   verdict.summary += job_warnings_text(job);
+  if (job["notes"].size() > 0) verdict.summary += " Tell the user the `notes`.";
   if (job["lacking"].size() > 0)
     verdict.summary += " The machines in `lacking` lack a fact and were left out.";
   if (job["where_warnings"].size() > 0) verdict.summary += " A condition may mislead; read `where_warnings`.";
@@ -222,9 +223,19 @@ std::vector<RouteTool> job_tools() {
                           {"description", "How long to wait for the job to end; it continues afterwards"}}};
   const Member select{
       "select",
-      Value{{"description",
-             R"(The machines; default: ALL, or with `in` one. Each given selector must match: {"nodes": )"
-             R"(["web-*", "!web-3"], "labels": ["env=prod"], "where": ["os.id=debian"]})"}}};
+      Value{
+          {"description",
+           R"(The machines. Required, except with `runbook` or `in`; {"nodes": ["*"]} selects all. Each given )"
+           R"(selector must match: {"nodes": ["web-*", "!web-3"], "labels": ["env=prod"], "where": )"
+           R"(["os.id=debian"]})"}}};
+  const Member accept{
+      "accept",
+      Value{
+          {"type", "array"},
+          {"items", Value{{"type", "string"}}},
+          {"description",
+           R"(The risks that the user has agreed to, as a refusal names them: ["outage:db"]. Omit it at first, )"
+           "and never accept a risk without asking the user"}}};
   const Member after{"after", Value{{"type", Value::array({"integer", "string"})},
                                     {"description", "`next` of the previous result, unchanged"}}};
   // `stdin` and `attached` need a connection that lasts as long as the job.
@@ -233,10 +244,11 @@ std::vector<RouteTool> job_tools() {
        .operation = "startJob",
        .description =
            "Shows on which machines and in which batches start_job would run with the same arguments. "
-           "Runs nothing. Example: {\"reboot\": {}, \"batch\": \"25%\"}",
+           "Runs nothing. Example: {\"reboot\": {}, \"select\": {\"nodes\": [\"web-*\"]}, \"batch\": "
+           "\"25%\"}",
        .only_reads = true,
        .without = {"stdin", "attached", "retry_of", "dry_run", "follow", "format", "reader"},
-       .arguments = {select},
+       .arguments = {select, accept},
        .run = &only_plan},
       {.name = "start_job",
        .operation = "startJob",
@@ -246,7 +258,7 @@ std::vector<RouteTool> job_tools() {
                       "call starts no "
                       "second job. Example: {\"command\": \"uptime\", \"select\": {\"nodes\": [\"web-*\"]}}",
        .without = {"stdin", "attached", "retry_of", "follow", "format", "reader"},
-       .arguments = {select, wait},
+       .arguments = {select, accept, wait},
        .run = &request_and_watch<&judge_job>},
       {.name = "list_jobs",
        .operation = "listJobs",
@@ -285,7 +297,7 @@ std::vector<RouteTool> job_tools() {
            "Runs a job again on the machines where no attempt has succeeded, and follows the new job as "
            "follow_job does. With dry_run, returns only the plan",
        .without = {"stdin", "attached"},
-       .arguments = {wait},
+       .arguments = {accept, wait},
        .run = &request_and_watch<&judge_job>}};
 }
 

@@ -7,7 +7,6 @@
 
 #include <p2p/detail/nearest.hpp>
 
-#include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/mcp/kept_results.hpp"
@@ -158,14 +157,13 @@ class ToolCall final : public RpcCall,
   std::string reported_text_;
 };
 
-/// Whether `body` is the document of a broadcast that did not succeed on every node, found no node, or left out one that is off.
+/// Whether `body` is the document of a broadcast that has not done all that was asked for.
 bool is_failed_broadcast(std::string_view body) {
   // The counts follow the rows, which may be too large to parse again.
   const std::size_t counts = body.rfind(R"("success_count":)");
   if (!body.starts_with(R"({"broadcast_id":)") || counts == body.npos) return false;
   const Value summary = json::parse('{' + std::string(body.substr(counts))).value_or(Value());
-  return summary["total_count"] == Value(0) || summary["success_count"] != summary["total_count"] ||
-         summary["left"].size() > 0;
+  return summary["complete"] != Value(true);
 }
 
 /// Turns the response of a route into the result of a tool. Deletes itself when it has been sent.
@@ -252,11 +250,8 @@ Result<Value> broadcast_body(const Value& arguments) {
           name.substr(0, 64) + ": unknown argument; expected tool, arguments, nodes, labels, where or tags");
     }
   }
-  // Both select this node as well. An empty selector stays as it is, so that the response warns of it.
-  if (select.size() > 0 && is_empty_selection(select))
-    body.set("include_self", true);
-  else if (select["nodes"].is_null())
-    select.set("nodes", Value::array({"*"}));
+  // This selects this node as well. A null or empty selector stays as it is, so that the route refuses it.
+  if (select.find("nodes") == nullptr) select.set("nodes", Value::array({"*"}));
   return body.set("select", std::move(select));
 }
 
@@ -275,9 +270,10 @@ void call_method(ApiContext& api, const Request& request, McpReply reply, std::s
   std::string target;
   if (method == nullptr || !mcp::has_node_parameter(*method)) {
     const Value* node = arguments.find(mcp::node_argument);
-    if (node != nullptr && !node->is_string() && !node->is_null())
-      return reply.send_tool_failure("_node: expected a node id; list_nodes returns them");
-    if (node != nullptr && node->is_string()) target = node->as_string();
+    if (node != nullptr && (!node->is_string() || node->as_string().empty()))
+      return reply.send_tool_failure(
+          "_node: expected a node id, as list_nodes returns them; for any node, omit the argument");
+    if (node != nullptr) target = node->as_string();
     std::erase_if(arguments.make_object(),
                   [](const Member& member) { return member.first == mcp::node_argument; });
   }

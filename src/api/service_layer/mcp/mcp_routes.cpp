@@ -24,7 +24,8 @@ constexpr std::string_view instructions =
     "argument _node chooses "
     "the node; list_nodes returns the ids. broadcast runs a tool on many nodes at once. For commands, "
     "patches, reboots, unit changes and upgrades, use plan_job and start_job. A tool named runbook_NAME "
-    "starts a job that an administrator has saved.";
+    "starts a job that an administrator has saved. A job that would do harm is refused with its risks; only "
+    "the user may accept them.";
 
 /// A page of another site must not use a node through its reader's browser. Pages of the node itself may, and those
 /// in http.allowed_origins.

@@ -42,7 +42,8 @@ Value describe_broadcast() {
       {"name", broadcast_tool},
       {"description",
        "Runs another tool on many nodes at once (all by default) and returns one result per node. `left` "
-       "names machines that were not called because they are off"},
+       "names machines that were not called because they are off. The result is an error unless `complete` "
+       "is true"},
       {"inputSchema",
        Value{{"type", "object"},
              {"properties",

@@ -65,6 +65,24 @@ bool identifies_client(const HttpField& field) {
                             field.known) > 0;
 }
 
+bool is_refused_for_risks(const Value& problem) {
+  return problem["reason"] == Value("risk") && problem["risks"].is_array();
+}
+
+/// The route's own message says "repeat with --accept", which an assistant would simply do.
+std::string question_about_risks(const Array& risks) {
+  Array names;
+  std::string texts;
+  for (const Value& risk : risks) {
+    if (std::ranges::count(names, risk["accept"]) == 0) names.push_back(risk["accept"]);
+    texts += (texts.empty() ? "" : "; ") + risk["text"].get<std::string>();
+  }
+  return fmt::format(
+      "Refused, and nothing was changed. Do not accept a risk yourself: ask the user, and only if they "
+      "agree, repeat the call with \"accept\": {}. Tell them what would happen: {}.",
+      json::dump(Value(std::move(names))), texts);
+}
+
 }  // namespace
 
 const Route* route_of_operation(const ApiContext& api, std::string_view operation) {
@@ -78,6 +96,7 @@ Result<void> check_policy(const ApiContext& api, const RoutePolicy& policy, cons
 }
 
 std::string problem_message(const Value& problem) {
+  if (is_refused_for_risks(problem)) return question_about_risks(problem["risks"].as_array());
   std::string text = problem["detail"].is_string() ? problem["detail"].as_string() : json::dump(problem);
   if (problem["hint"].is_string()) text += "\n" + problem["hint"].as_string();
   return text;
@@ -129,6 +148,8 @@ void RouteCall::respond(const HttpResponse& response) {
   Value document = parsed ? *std::move(parsed)
                           : Value{{"detail", "the request was handled, but its response cannot be read: " +
                                                  parsed.error().message()}};
+  if (!is_ok && is_refused_for_risks(document))
+    std::erase_if(document.make_object(), [](const Member& member) { return member.first == "detail"; });
   Step next = is_ok ? done_ : failed_;
   done_ = failed_ = nullptr;
   loop().post([self = std::move(self_), next = std::move(next), document = std::move(document)]() mutable {

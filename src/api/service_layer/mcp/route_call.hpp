@@ -40,7 +40,7 @@ class DocumentExchange : public HttpExchange {
 [[nodiscard]] const Route* route_of_operation(const ApiContext& api, std::string_view operation);
 [[nodiscard]] Result<void> check_policy(const ApiContext& api, const RoutePolicy& policy,
                                         const Caller& caller);
-/// The message and the hint of a problem document.
+/// The message and the hint of a problem document. After a refusal for risks, it tells the assistant to ask its user.
 [[nodiscard]] std::string problem_message(const Value& problem);
 
 class RouteCall final : public std::enable_shared_from_this<RouteCall>,

@@ -1,6 +1,7 @@
 #include "service_layer/mcp/route_tools.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/ranges.h>
 
@@ -15,6 +16,8 @@ namespace {
 
 constexpr std::size_t max_machines_in_summary = 10;  // the rows of the result have all
 constexpr std::string_view runbook_prefix = "runbook_";
+constexpr std::array<std::string_view, 7> selector_arguments{"node", "role",    "label", "where",
+                                                             "tag",  "service", "status"};
 
 Verdict judge_facts(const Value& page) {
   Verdict verdict;
@@ -113,6 +116,8 @@ Result<void> check_tool_arguments(const Value& arguments, const Value& schema, c
     // A URL cannot express it, and a selector that is left out selects everything.
     if (value == Value::array() && std::ranges::count(route.query, name) > 0)
       return fail(Errc::invalid_params, name + ": the list is empty; give a value or omit the argument");
+    if (value.is_null() && std::ranges::count(selector_arguments, name) > 0)
+      return fail(Errc::invalid_params, name + ": the selector is null; give a value or omit the argument");
   }
   for (const Value& name : schema["required"].as_array())
     if (const Value& value = arguments[name.as_string()]; value.is_null() || value == Value(""))
@@ -139,7 +144,8 @@ Value runbook_schema(const ApiContext& api, const Value& params) {
       {"params", closed_object(std::move(properties), required)},
       {"select", Value(of_job["properties"]["select"])
                      .set("description", R"(Narrows the runbook's machines: {"nodes": ["db-1"]})")}};
-  for (const char* name : {"dry_run", "key", "wait_ms"}) arguments.set(name, of_job["properties"][name]);
+  for (const char* name : {"accept", "dry_run", "key", "wait_ms"})
+    arguments.set(name, of_job["properties"][name]);
   return closed_object(std::move(arguments), required.size() > 0 ? Value::array({"params"}) : required);
 }
 
