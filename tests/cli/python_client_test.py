@@ -332,10 +332,26 @@ class Run(Case):
         with self.assertWarnsRegex(p2p.ClusterWarning, "leaves out web-1, web-2 .local.rack"):
             self.assertRaises(p2p.NodeNotFound, self.cluster.run, "true", node="web-*", where="local.rack=7")
         with self.assertWarns(p2p.ClusterWarning) as caught:
-            results = self.cluster.run("seq 100", node=["web-[2-3]", "!wbe-1"], where="memory.total>1M", max_output=4)
+            results = self.cluster.run("seq 100", node="web-[2-3]", where="memory.total>1M", max_output=4)
         self.assertEqual(caught.filename, __file__)
-        self.assertRegex("\n".join(results.warnings), "excludes nothing\n.*no node matches web-3\n.*web-2 is incomplete")
+        self.assertRegex("\n".join(results.warnings), "no node matches web-3\n.*web-2 is incomplete")
         self.assertEqual([(each.stdout, each.exit_code, each.ok) for each in results], [("1\n2\n", 0, False)])
+
+    def test_an_unclear_selection_does_nothing(self) -> None:
+        (source := self.place / "source").touch()
+        for node in (None, [], "", "!wbe-1"):
+            self.assertRaises(p2p.InvalidParams, self.cluster.run, f"touch {self.mark}", node=node)
+            self.assertRaises(p2p.InvalidParams, self.cluster.cp, source, f":{self.mark}", node=node)
+            self.assertRaises(p2p.InvalidParams, self.cluster.set_vars, {"A": "b"}, node=node)
+        for selector in (None, "", "role:", "!wbe-1"):
+            self.assertRaises(p2p.InvalidParams, self.cluster.proxy.system.all(selector).ping)
+        self.assertRaises(p2p.InvalidParams, self.cluster.call, "system.ping", target="")
+        self.assertRaises(p2p.InvalidParams, self.cluster.retry, "any", nodes=None)
+        self.assertEqual((self.mark.exists(), self.cluster.vars()), (False, []))
+
+    def test_a_broadcast_is_ok_when_it_has_what_it_asked_for(self) -> None:
+        self.assertFalse(self.cluster.broadcast("system.ping").ok)
+        self.cluster.broadcast("system.ping", first=1, batch=1).check()
 
     def test_a_cut_connection_loses_no_output_and_starts_nothing_twice(self):
         (self.place / "data").write_bytes(BINARY)

@@ -52,8 +52,6 @@ class Deployments(unittest.TestCase):
         self.assertEqual((self.versions("shop"), done.status, seen[-1]), (["one", "one"], "done", done))
         self.assertIn(("shop", done.version), [(each.service, each.version) for each in self.cluster.deployments()])
         second = self.folder("shop", "two")
-        self.assertRaisesRegex(p2p.ClusterWarning, "removes shop from ctl", self.cluster.deploy, second, node="web-1")
-        self.assertRaisesRegex(p2p.ClusterWarning, "same_nodes", self.cluster.deploy, second)
 
         async def try_and_remove():
             async with p2p.AsyncCluster(environ=self.environ) as cluster:
@@ -92,11 +90,41 @@ class Deployments(unittest.TestCase):
             self.cluster.deploy(self.folder("raced"), node="ctl", healthy_for=600, timeout=120,
                                 on_progress=lambda _: self.cluster.remove_deployment("raced", detach=True))
 
-    def test_a_machine_that_is_off_is_a_warning_or_an_error(self):
-        with self.assertWarnsRegex(p2p.ClusterWarning, "off: db-1"):
+    def test_an_update_keeps_its_machines_unless_their_loss_is_accepted(self) -> None:
+        self.cluster.deploy(self.folder("stock"), node="web-1", **AT_ONCE)
+        self.cluster.deploy(second := self.folder("stock", "two"), **AT_ONCE)
+        self.assertEqual(self.versions("stock"), [None, "two"])
+        for options in ({}, {"dry_run": True}, {"accept": "removal:other"}):
+            with self.assertRaisesRegex(p2p.RiskNotAccepted, r"web-1.*accept=\['removal:stock'\]") as raised:
+                self.cluster.deploy(second, node="ctl", **options, **AT_ONCE)
+        self.assertEqual([(risk.kind, risk.subject) for risk in raised.exception.risks], [("removal", "stock")])
+        self.assertEqual(self.versions("stock"), [None, "two"])
+        self.cluster.deploy(second, node="ctl", accept=raised.exception.accept, **AT_ONCE)
+        until(lambda: not (self.folders.path / "web-1" / "stock").exists(), "web-1 has removed its copy")
+
+    def test_a_reboot_of_the_only_copy_must_be_accepted(self) -> None:
+        """Only plans, because every node's machine is the one that runs this test."""
+        self.cluster.deploy(self.folder("lonely"), node="web-1", **AT_ONCE)
+        with self.assertRaises(p2p.RiskNotAccepted) as raised:
+            self.cluster.plan(p2p.Reboot(), node="web-1")
+        self.assertIn("outage:lonely", raised.exception.accept)
+        self.assertEqual(self.cluster.plan(p2p.Reboot(), node="web-1", accept=raised.exception.accept).batches, [["web-1"]])
+        self.cluster.set_runbook("boot", p2p.Reboot(accept="outage"), node="web-1")
+        self.assertEqual(self.cluster.runbooks()[0].accept, ["outage"])
+        self.assertEqual(self.cluster.plan(p2p.Runbook("boot")).batches, [["web-1"]])
+
+    def test_a_rollback_after_a_failed_deployment_goes_no_further(self) -> None:
+        for word in ("one", "two"):
+            self.cluster.deploy(self.folder("cart", word), node="web-1", **AT_ONCE)
+        self.assertRaises(p2p.PartialFailure, self.cluster.deploy, self.folder("cart", source=BROKEN + SOURCE), **AT_ONCE)
+        self.assertRaises(p2p.Conflict, self.cluster.roll_back_deployment, "cart")
+        self.assertEqual(self.versions("cart"), [None, "two"])
+
+    def test_a_machine_that_is_off_is_an_error(self):
+        with self.assertRaisesRegex(p2p.PartialFailure, "db-1") as raised:
             self.cluster.deploy(self.folder("wide"), node=["web-1", "db-1"], **AT_ONCE)
-        self.assertEqual(self.versions("wide"), [None, "one"])
-        self.assertRaisesRegex(p2p.PartialFailure, "db-1", self.cluster.watch_deployment, "wide", require_all=True)
+        self.assertEqual((self.versions("wide"), raised.exception.detail["nodes"]), ([None, "one"], ["db-1"]))
+        self.assertRaisesRegex(p2p.PartialFailure, "db-1", self.cluster.watch_deployment, "wide")
 
     def test_a_dry_run_knows_the_settings_and_uploads_nothing(self):
         folder = self.folder("single", "single")
@@ -110,7 +138,7 @@ class Deployments(unittest.TestCase):
 
     def test_mistakes_deploy_nothing(self):
         folder = self.folder("never")
-        for options in ({"node": []}, {"batch": 0}, {"copies": 0}, {"canary": True}, {"timeout": -1},
+        for options in ({"node": []}, {"node": "!db-2"}, {"batch": 0}, {"copies": 0}, {"canary": True}, {"timeout": -1},
                         {"same_nodes": True, "node": "ctl"}):
             self.assertRaises(p2p.InvalidParams, self.cluster.deploy, folder, **options)
         for selectors in ({"node": ["ctl", "wbe-1"]}, {"tag": "no=such"}):

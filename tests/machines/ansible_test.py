@@ -263,9 +263,15 @@ class Scenarios:
         self.assertTrue((self.work / "by-option").exists())
 
     def test_the_inventory_warns_of_a_selector_that_matches_nothing(self):
-        path = self.inventory("typo.p2p.yml", select={"node": "web-1,web-9,!web2"})
+        path = self.inventory("typo.p2p.yml", select={"node": "web-1,web-9"})
         output = " ".join(self.ansible("ansible-inventory", "-i", path, "--graph").split())
-        self.assertEqual(re.findall(r"node '(\S+)' matches no machine", output), ["web-9", "!web2"])
+        self.assertEqual(re.findall(r"node '(\S+)' matches no machine", output), ["web-9"])
+
+    def test_the_inventory_is_refused_if_its_selection_is_unclear(self) -> None:
+        for select in ({"node": "!web2"}, {}, None):
+            output = self.ansible("ansible-inventory", "-i", self.inventory("unclear.p2p.yml", select=select), "--graph")
+            self.assertRegex(" ".join(output.split()), "excludes nothing|select: is empty")
+            self.assertNotIn("web-1", output)
 
     def test_the_inventory_has_groups_and_facts_and_never_evaluates_a_fact(self):
         self.web1.put("/etc/p2p_admin/facts.d/site.json", '{"note": "{{ 6 * 7 }}", "list": ["{{ 6 * 7 }}"]}')

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from .documents import Document, dump, member, number, rows
+from .documents import Document, dump, member, number, optional, rows
 from .errors import InvalidParams, NodeNotFound, P2PError, Timeout, Unreachable, error_in, outcome_unknown
 from .exchange import Request, Response, path_of
 from .results import CallResult, Results
 from .selection import Selection, Selector, check_selection
 from .session import Session
 from .waiting import NEVER, Tasks, sleep
+
+Accept = str | Iterable[str]  # names of risks, such as "outage:db"
 
 _PROBE_PAUSE, _PROBE_SECONDS = 10, 20
 _MAX_CALL_SECONDS = 600
@@ -40,6 +42,21 @@ def without_none(**members: object) -> Document:
     return {name: value for name, value in members.items() if value is not None}
 
 
+def accept_member(*groups: Accept) -> Document:
+    """The node checks the names. The member is omitted if there are none, because earlier releases refuse it."""
+    if not all(isinstance(group, Iterable) for group in groups):
+        raise InvalidParams("accept: expected the name of a risk, such as 'outage:db', or a list of them")
+    names = [name for group in groups for name in ([group] if isinstance(group, str) else group)]
+    return {"accept": names} if names else {}
+
+
+def not_empty(name: str, node: str | None) -> str | None:
+    """For an argument that names one node. An empty variable must not leave the choice to the cluster."""
+    if node == "":
+        raise InvalidParams(f"{name}: must not be empty", "to let the cluster choose, leave the argument out")
+    return node
+
+
 def _method_path(method: str) -> tuple[str, str]:
     service, _, name = method.rpartition("/" if "/" in method else ".")
     if not service or not name:
@@ -58,7 +75,7 @@ async def call(session: Session, /, method: str, params: Mapping[str, Any] | Non
     call is repeated even if it may have run."""
     session.check_unprotected(method)
     limit = min(session.settings.timeout, _MAX_CALL_SECONDS) if timeout is None else timeout
-    body = without_none(params=dict(params or {}), target=target, timeout_ms=milliseconds(limit))
+    body = without_none(params=dict(params or {}), target=not_empty("target", target), timeout_ms=milliseconds(limit))
     response = await session.post(path_of("rpc", *_method_path(method)), body, limit + _MARGIN_SECONDS, idempotent)
     if problem := member(response, "error", dict):
         raise _call_error(problem)
@@ -101,7 +118,7 @@ async def stream(session: Session, /, method: str, params: Mapping[str, Any] | N
     """Calls a method that returns a stream, and yields its items as they arrive. `timeout` limits the whole stream; by
     default only the method's own limit applies. Closing the iterator cancels the method."""
     session.check_unprotected(method)
-    body = dump(without_none(params=dict(params or {}), target=target, timeout_ms=milliseconds(timeout)))
+    body = dump(without_none(params=dict(params or {}), target=not_empty("target", target), timeout_ms=milliseconds(timeout)))
     wait = None if timeout is None else timeout + _MARGIN_SECONDS
     request = Request("POST", path_of("rpc", *_method_path(method)), body, "Accept: application/x-ndjson\r\n", is_streamed=True)
     response = await session.send(request, wait or NEVER)  # it begins with the first item
@@ -139,17 +156,19 @@ async def broadcast(session: Session, /, method: str, params: Mapping[str, Any] 
     session.check_unprotected(f"broadcast of {method}")
     selection = Selection(selectors)
     body = without_none(method="/".join(_method_path(method)), params=dict(params or {}), timeout_ms=milliseconds(timeout),
-                        select=selection.select() or {"nodes": ["*"]}, include_left=True, skip_off=True,
+                        select=selection.select_or_all(), include_left=True, skip_off=True,
                         total_timeout_ms=milliseconds(total_timeout), batch_wait_ms=milliseconds(batch_wait or None),
                         batch=amount("batch", batch), max_failures=max_failures, first=amount("first", first),
                         quorum=amount("quorum", quorum))
     await check_selection(session, selection)
-    found = rows(await post_slow(session, "/admin/broadcast", body, total_timeout + _MARGIN_SECONDS), "results")
+    response = await post_slow(session, "/admin/broadcast", body, total_timeout + _MARGIN_SECONDS)
+    found = rows(response, "results")
     if not found:
         raise NodeNotFound("no node matches", "list the nodes with: p2p_admin nodes")
     return Results((CallResult(member(row, "node_id", str), member(row, "outcome", str), row.get("result"),
                                _call_error(member(row, "error", dict)) if row.get("error") else None,
-                               number(row, "duration_ms") / 1000) for row in found), selection.warnings)
+                               number(row, "duration_ms") / 1000) for row in found), selection.warnings,
+                   optional(response, "complete", bool))
 
 
 async def request(session: Session, /, method: str, path: str, body: object = None, *,

@@ -43,6 +43,7 @@ class Plan:
     warnings: list[str]
     left_unknown: list[str]  # a retry leaves them out, because the job may have run there
     raw: Document = field(repr=False)
+    notes: list[str] = field(default_factory=list)  # effects that are no risk, such as a node's restart in an upgrade
 
 
 @dataclass(frozen=True)
@@ -74,4 +75,4 @@ def job_of(job: Document) -> Job:
 def plan_of(plan: Document, warnings: list[str]) -> Plan:
     return Plan(member(plan, "title", str), [member(row, "node_id", str) for row in rows(plan, "nodes")],
                 member(plan, "batches", list), warnings + member(plan, "warnings", list), member(plan, "left_unknown", list),
-                plan)
+                plan, member(plan, "notes", list))

@@ -140,20 +140,21 @@ R = TypeVar("R", bound=_OfMachine)
 
 
 class Results(list[R]):
-    """One result per machine. `warnings` has the text of each ClusterWarning that the request has caused."""
+    """One result per machine. `warnings` has the text of each ClusterWarning that the request has caused.
+    `complete` is the node's own verdict on a broadcast, which need not reach every machine."""
 
-    def __init__(self, results: Iterable[R] = (), notes: Iterable[str] = ()) -> None:
+    def __init__(self, results: Iterable[R] = (), notes: Iterable[str] = (), complete: bool | None = None) -> None:
         super().__init__(results)
-        self.warnings = list(notes)
+        self.warnings, self._complete = list(notes), complete
 
     @property
     def ok(self) -> bool:
-        return all(result.ok for result in self)
+        return all(result.ok for result in self) if self._complete is None else self._complete
 
     def check(self) -> Results[R]:
-        """Raises PartialFailure unless every machine has succeeded."""
-        failed = [result.node for result in self if not result.ok]
-        if failed:
+        """Raises PartialFailure unless `ok` is true."""
+        if not self.ok:
+            failed = [result.node for result in self if not result.ok]
             raise PartialFailure(f"{len(failed)} of {len(self)} machines did not succeed: {names_text(failed)}",
                                  detail={"nodes": failed})
         return self

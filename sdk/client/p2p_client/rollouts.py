@@ -14,6 +14,7 @@ from .session import Session
 from .waiting import after, sleep
 
 _PAUSE_SECONDS = 0.25
+_REPORT_AGE_SECONDS = 0.75  # a node reuses the reports of the others for less than this
 _MAX_SILENCE_SECONDS = 60  # enough for a restart of the node, or the election of a writer
 
 
@@ -67,6 +68,7 @@ class Deployment:
     left_out: list[str] = field(default_factory=list, repr=False)  # only from `deploy`: what is not in the package
     release: Release | None = None
     recent: list[RecentDeployment] = field(default_factory=list, repr=False)  # newest first; not from `deployments`
+    unmet: list[str] = field(default_factory=list)  # what the last change has asked for, and has not happened
 
 
 OnProgress = Callable[[Deployment], object]
@@ -96,7 +98,8 @@ def deployment_of(page: Document) -> Deployment:
     return Deployment(member(page, "service", str), member(rollout, "package", str) or None,
                       "planned" if page.get("dry_run") else member(rollout, "status", str), member(rollout, "error", str), nodes,
                       member(rollout, "removes", list), page, release=_release_of(member(page, "release", dict)),
-                      recent=[_recent_of(row) for row in member(page, "recent", list) if isinstance(row, dict)])
+                      recent=[_recent_of(row) for row in member(page, "recent", list) if isinstance(row, dict)],
+                      unmet=list(map(str, member(page, "unmet", list))))
 
 
 async def deployment(session: Session, /, name: str) -> Deployment:
@@ -152,6 +155,9 @@ async def follow(session: Session, begun: Deployment, timeout: float | None, on_
     while True:
         try:
             state = await _current(session, begun, deadline)
+            if state.status != "running" and state.unmet:  # the reports may be older than the end of the rollout
+                await sleep(_REPORT_AGE_SECONDS)
+                state = await _current(session, begun, deadline)
         except P2PError as error:
             raise outcome_unknown(error, hint) from error
         if on_progress and state != last:
@@ -202,8 +208,8 @@ def _check_success(state: Deployment, is_undo: bool) -> None:
         raise _failure(state, problems, list(dict.fromkeys(failed + stuck)))
 
 
-def report_gaps(state: Deployment, require_all: bool) -> Deployment:
-    """Warns of machines that are off or were left out, and of missing copies. With `require_all`, they are an error."""
+def report_gaps(state: Deployment) -> Deployment:
+    """Raises for machines that are off or were left out, and for missing copies. For a plan, it only warns."""
     for row in rows(state.raw, "nodes"):
         if row.get("why_shared") and state.status != "planned":
             warn(f"{state.service} shares the node's account on {row.get('node_id')}: {row['why_shared']}")
@@ -218,7 +224,9 @@ def report_gaps(state: Deployment, require_all: bool) -> Deployment:
         gaps.append(f"left out: {_with_errors(skipped)}")
     if shortfall := member(member(state.raw, "copies", dict), "shortfall", str):
         gaps.append(shortfall)
-    if gaps and require_all and state.status != "planned":
+    if "unmet" in state.raw:  # earlier releases lack it
+        gaps = state.unmet
+    if gaps and state.status != "planned":
         raise _failure(state, gaps, off + skipped)
     for gap in gaps:
         warn(f"{state.service}: {gap}")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import enum
 import os
 import re
 from collections.abc import Iterable, Mapping
@@ -22,6 +24,15 @@ _PAGE_ROWS, _MAX_PAGES = 1000, 10_000
 _MAX_RANGE = 4096
 
 
+class Omitted(enum.Enum):
+    """The default of an argument that selects machines. None is refused, since it may come from a failed lookup."""
+    ARGUMENT = enum.auto()
+
+
+def given_selectors(**selectors: Selector | Omitted) -> dict[str, Selector]:
+    return {name: selector for name, selector in selectors.items() if not isinstance(selector, Omitted)}
+
+
 class Selection:
     def __init__(self, selectors: Mapping[str, Selector]) -> None:
         self.values = {name: _values(name, selector) for name, selector in selectors.items()}
@@ -32,6 +43,9 @@ class Selection:
 
     def select(self) -> Document:
         return {_MEMBERS[name]: values for name, values in self.values.items()}
+
+    def select_or_all(self) -> Document:
+        return self.select() or {"nodes": ["*"]}
 
     def terms(self, name: str) -> list[str]:
         return [term for value in self.values.get(name, ()) for term in _split(value)]
@@ -172,22 +186,27 @@ async def common_selectors(session: Session, groups: Iterable[Mapping[str, Selec
     for name, selector in pairs:
         selection = Selection({name: selector})
         await check_selection(session, selection)
+        await check_exclusions(session, selection)
         matches.append({node.id for node in await selected_nodes(session, selection)})
     if not (names := set.intersection(*matches)):
         raise NodeNotFound("no node matches", "list the nodes with: p2p_admin nodes")
     return {"node": sorted(names)}
 
 
+async def check_exclusions(session: Session, selection: Selection) -> None:
+    """For an action on a list of nodes. The node checks the exclusions only of the actions whose selectors it gets."""
+    for name in ("node", "tag", "label"):
+        for term in selection.terms(name):
+            if term.startswith("!") and not await _matches_any(session, name, term[1:]):
+                raise InvalidParams(f"{name} '{term}' matches no node, so it excludes nothing", "correct it or leave it out")
+
+
 async def check_selection(session: Session, selection: Selection) -> None:
-    """Before an action: refuses a name that no machine has, and warns of other terms that match nothing and of missing facts."""
-    exclusions = [(name, term) for name in ("node", "tag", "label") for term in selection.terms(name) if term.startswith("!")]
+    """Before an action: refuses a name that no machine has, and warns of globs that match nothing and of missing facts."""
     wanted = [term for term in selection.terms("node") if not term.startswith("!")]
     if "where" in selection.values:
         selection.warn_of_facts(await session.get(path_of("cluster", "nodes", query=[*selection.query(), ("limit", 1)])))
-    try:
-        for name, term in exclusions:
-            if not await _matches_any(session, name, term[1:]):
-                selection.warn(f"{name} '{term}' matches no node, so it excludes nothing")
+    with contextlib.suppress(Forbidden):  # a token that may act need not be allowed to list the nodes
         known = await _pages(session, "nodes", "nodes", [("fields", "node_id")], Selection({})) if wanted else []
         ids = {member(row, "node_id", str) for row in known}
         for term in wanted:
@@ -196,6 +215,3 @@ async def check_selection(session: Session, selection: Selection) -> None:
                 raise NodeNotFound(f"no node {term}, so nothing was started", "list the nodes with: p2p_admin nodes")
             if missing:
                 selection.warn(f"node '{term}': no node matches {names_text(missing)}")
-    except Forbidden:
-        if exclusions:
-            selection.warn("the token may not list the nodes, so a misspelled exclusion would not be noticed")

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import BinaryIO
 
+from .calls import not_empty
 from .channel import Channel, open_channel
 from .documents import Document, malformed, member, optional
 from .errors import Conflict, NotFound, Timeout, Unavailable, Unreachable, outcome_unknown
@@ -45,7 +46,7 @@ class DataTransfer:
 
 
 async def _plan(session: Session, service: str, operation: str, node: str | None) -> Document:
-    query = [("operation", operation), *([("node", node)] if node else [])]
+    query = [("operation", operation), *([("node", node)] if not_empty("node", node) else [])]
     try:
         return await session.get(path_of("data-plans", service, query=query))
     except NotFound as error:
@@ -191,7 +192,7 @@ async def restore_service(session: Session, /, service: str, file: File, *, node
     plan = await _plan(session, service, "restore", node)
     transfer = _planned(plan)
     move_path = path_of("deployments", transfer.service, "move")
-    move = {"node": transfer.node, "after_restore": True, **({"from": source} if source else {})}
+    move = {"node": transfer.node, "after_restore": True, **({"from": source} if not_empty("source", source) else {})}
     if plan.get("needs_move"):
         transfer.warnings.extend(optional(await session.post(move_path, {**move, "dry_run": True}), "warnings", list) or [])
     if dry_run:

@@ -103,6 +103,8 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
         for name in written:
             if not self.has_option(name):
                 raise AnsibleParserError(f"{name}: unknown option; see `ansible-doc -t inventory {self.NAME}`")
+        if "select" in written and not written["select"]:
+            raise AnsibleParserError("select: is empty; to list all machines, leave it out")
         for name, value in (self.get_option("select") or {}).items():
             if name not in SELECTORS:
                 raise AnsibleParserError(f"select: unknown selector {name}; use {', '.join(SELECTORS)}")
@@ -118,7 +120,7 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
                 warnings.simplefilter("always", p2p_client.ClusterWarning)
                 nodes = cluster.nodes(**selectors)
                 facts = {row.node: row for row in cluster.facts(keys, **selectors)} if keys and nodes else {}
-                self._warn_of_idle_terms(cluster, Selection(selectors))
+                self._check_terms(cluster, Selection(selectors))
         except p2p_client.P2PError as error:
             raise AnsibleParserError(f"the machines of the cluster cannot be listed: {error}") from None
         for warning in caught:
@@ -132,13 +134,16 @@ class InventoryModule(BaseInventoryPlugin, Constructable):
                       "p2p_allow_protected": self.get_option("allow_protected")}
         return nodes, facts, {name: value for name, value in connection.items() if value}
 
-    def _warn_of_idle_terms(self, cluster, selection):
+    def _check_terms(self, cluster, selection):
         """A misspelt exclusion would let a playbook change the machine that it should spare."""
         for name in ("node", "label", "tag"):
             for term in selection.terms(name):
-                if not cluster.nodes(**{name: term.removeprefix("!")}):
-                    effect = ", so it excludes nothing" if term.startswith("!") else ""
-                    self.display.warning(f"select: {name} '{term}' matches no machine{effect}")
+                if cluster.nodes(**{name: term.removeprefix("!")}):
+                    continue
+                if term.startswith("!"):
+                    raise AnsibleParserError(f"select: {name} '{term}' matches no machine, so it excludes nothing; "
+                                             "correct it or leave it out")
+                self.display.warning(f"select: {name} '{term}' matches no machine")
 
     def _own_groups(self):
         """The names of the groups that the user has defined so far, and the prefixes of the keyed groups."""

@@ -15,7 +15,8 @@ from .channel import Channel
 from .cluster import Cluster
 from .errors import (ClusterWarning, ConfigError, Conflict, ConnectionLost, Forbidden, InvalidParams, MethodFailed,
                      MethodNotFound, NodeNotFound, NotFound, OutcomeUnknown, P2PError, PartialFailure, ProtectedContext,
-                     ProtocolError, Timeout, TooLarge, Unauthenticated, Unavailable, Unreachable, UntrustedServer)
+                     ProtocolError, Risk, RiskNotAccepted, Timeout, TooLarge, Unauthenticated, Unavailable, Unreachable,
+                     UntrustedServer)
 from .job_documents import Job, JobMachine, PackageRow, Plan
 from .job_kinds import Command, Configure, FinishUpgrade, JobSpec, Patch, Reboot, Rollback, Runbook, Unit, Upgrade
 from .parsers import Frame
@@ -42,6 +43,6 @@ __all__ = [
     "Forbidden", "Frame",
     "InvalidParams", "Job", "JobMachine", "JobSpec", "MethodFailed", "MethodNotFound", "Node", "NodeNotFound", "NotFound",
     "OutcomeUnknown", "P2PError", "PackageRow", "PartialFailure", "Patch", "Plan", "ProtectedContext", "ProtocolError", "Reboot",
-    "RecentDeployment", "Release", "Results", "Rollback", "RunResult", "Runbook", "RunbookChange", "SavedRunbook", "Timeout",
-    "TooLarge",
+    "RecentDeployment", "Release", "Results", "Risk", "RiskNotAccepted", "Rollback", "RunResult", "Runbook", "RunbookChange",
+    "SavedRunbook", "Timeout", "TooLarge",
     "Unauthenticated", "Unavailable", "Unit", "Unreachable", "UntrustedServer", "Upgrade", "VarChange", "Variable"]

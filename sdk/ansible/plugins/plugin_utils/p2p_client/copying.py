@@ -18,7 +18,7 @@ from .download import Receiver
 from .errors import Conflict, Forbidden, InvalidParams, NodeNotFound, P2PError, Unreachable
 from .replacing import Claims, WriteOptions
 from .results import CopiedEntry, CopyResult, Node, Results
-from .selection import Selection, Selector, check_selection, selected_nodes
+from .selection import Selection, Selector, check_exclusions, check_selection, selected_nodes
 from .session import Session
 from .target_folder import TargetFolder
 from .upload import Sender, list_sources
@@ -121,6 +121,7 @@ async def _plan_download(paths: list[str], target: str, machines: int, options: 
 
 async def _machines(session: Session, selection: Selection) -> list[Node]:
     await check_selection(session, selection)
+    await check_exclusions(session, selection)
     nodes = [node for node in await selected_nodes(session, selection)
              if selection.values or node.is_live or node.raw.get("in_inventory") is not False]
     if not nodes:

@@ -8,10 +8,10 @@ import os
 import stat
 import tomllib
 
-from .calls import amount, milliseconds, post_slow, without_none
+from .calls import Accept, accept_member, amount, milliseconds, not_empty, post_slow, without_none
 from .chunks import upload_changes
 from .documents import Document, member
-from .errors import Forbidden, InvalidParams, Unavailable
+from .errors import Conflict, Forbidden, InvalidParams, Unavailable
 from .exchange import Request, path_of
 from .folder_commit import commit_members
 from .packages import CHECK_SECONDS, SMALL_PACKAGE_BYTES, Package
@@ -91,11 +91,11 @@ async def _plan(session: Session, path: str, body: Document) -> Deployment:
     plan = deployment_of(await session.post(path, body | {"dry_run": True}, is_idempotent=True))
     for text in member(plan.raw, "warnings", list):
         warn(str(text))
-    if plan.removes:
+    if plan.removes and "accept" not in body:
         warn(f"this removes {plan.service} from {names_text(plan.removes)}")
     if plan.raw.get("widens_to") is not None:
-        added = names_text(member(plan.raw, "widens_to", list)) or "every node that joins later"
-        warn(f"without selectors, {plan.service} is also installed on {added}; to keep its selection, pass same_nodes=True")
+        raise Conflict(f"the coordinator runs an earlier release, which would install {plan.service} on all nodes",
+                       "pass same_nodes=True or selectors")
     if edited := [row["node_id"] for row in plan.raw["nodes"] if row.get("step") and row.get("edits")]:
         warn(f"this replaces files that were edited by hand on {names_text(edited)}, and saves them in services/.deploy/kept")
     return plan
@@ -127,15 +127,16 @@ async def _start(session: Session, body: Document) -> Deployment:
 
 
 async def deploy(session: Session, /, folder: str | os.PathLike[str], *, name: str | None = None, file: str | None = None,
-                 canary: bool = False, same_nodes: bool = False,
+                 canary: bool = False, same_nodes: bool = False, accept: Accept = (),
                  copies: int | str | None = None, replace_after: float | None = None, replace_unhealthy: float | None = None,
                  failover: float | None = None, batch: int | str | None = None, max_failures: int | str | None = None,
                  healthy_for: float | None = None, rollback: bool = True, replace: bool = False, dry_run: bool = False,
                  detach: bool = False, require_all: bool = False, timeout: float | None = None,
                  on_progress: OnProgress | None = None, **selectors: Selector) -> Deployment:
-    """Installs the service in `folder` on the selected nodes, and removes it from all others unless it is a `canary`.
-    `name` replaces the folder's name, and `file`, a file of the folder, its service.toml.
-    Waits for the rollout, and raises PartialFailure if a node has failed. An interrupt leaves the rollout running."""
+    """Installs the service in `folder` on the selected nodes. Without selectors, an update keeps its nodes, and a new service
+    runs on all. To take it off nodes by other selectors, `accept` the risk "removal:SERVICE".
+    `name` replaces the folder's name, and `file`, a file of the folder, its service.toml. Waits for the rollout, and raises
+    PartialFailure unless all that was asked for has happened. An interrupt leaves the rollout running."""
     if not dry_run:
         session.check_unprotected("deploy")
     milliseconds(timeout)  # refuses an invalid one before anything changes
@@ -144,7 +145,7 @@ async def deploy(session: Session, /, folder: str | os.PathLike[str], *, name: s
                         replace_after_ms=milliseconds(replace_after), failover_ms=milliseconds(failover),
                         replace_unhealthy_ms=_zero_or_milliseconds(replace_unhealthy), batch=amount("batch", batch),
                         max_failures=max_failures, healthy_for_ms=_zero_or_milliseconds(healthy_for), rollback=rollback,
-                        replace=replace, file=file)
+                        replace=replace, file=file) | accept_member(accept)
     source = await blocking(lambda: ServiceFolder(os.fspath(folder), name, file), may_abandon=True)
     await blocking(lambda: check_ignored_secrets(source), may_abandon=True)
     if _may_be_program(source):
@@ -164,14 +165,14 @@ async def deploy(session: Session, /, folder: str | os.PathLike[str], *, name: s
             state = await _start(session, body)
     if not dry_run and not detach:
         state = await follow(session, state, timeout, on_progress)
-    return dataclasses.replace(report_gaps(state, require_all), left_out=source.left_out)
+    return dataclasses.replace(report_gaps(state), left_out=source.left_out)
 
 
 async def watch_deployment(session: Session, /, name: str, *, require_all: bool = False, timeout: float | None = None,
                            on_progress: OnProgress | None = None) -> Deployment:
     """Waits for the service's latest rollout, and raises as `deploy` does."""
     milliseconds(timeout)
-    return report_gaps(await follow(session, await deployment(session, name), timeout, on_progress), require_all)
+    return report_gaps(await follow(session, await deployment(session, name), timeout, on_progress))
 
 
 async def roll_back_deployment(session: Session, /, name: str, *, to: str | None = None, batch: int | str | None = None,
@@ -179,7 +180,7 @@ async def roll_back_deployment(session: Session, /, name: str, *, to: str | None
                                require_all: bool = False, timeout: float | None = None,
                                on_progress: OnProgress | None = None) -> Deployment:
     """Undoes an unfinished rollout, or else the canaries, or else the last deployment. Waits and raises as `deploy` does.
-    `to` names the kept version to return to."""
+    `to` names the kept version to return to. After a rollback, it raises Conflict without `to`."""
     if not dry_run:
         session.check_unprotected("roll_back_deployment")
     milliseconds(timeout)
@@ -191,7 +192,7 @@ async def roll_back_deployment(session: Session, /, name: str, *, to: str | None
     if not dry_run and not detach:
         is_undo = member(member(state.raw, "rollout", dict), "rolling_back", bool)
         state = await follow(session, state, timeout, on_progress, is_undo)
-    return report_gaps(state, require_all)
+    return report_gaps(state)
 
 
 async def remove_deployment(session: Session, /, name: str, *, detach: bool = False, require_all: bool = False,
@@ -200,7 +201,7 @@ async def remove_deployment(session: Session, /, name: str, *, detach: bool = Fa
     session.check_unprotected("remove_deployment")
     milliseconds(timeout)
     state = deployment_of((await session.send(Request("DELETE", path_of("deployments", name)))).document)
-    return report_gaps(state if detach else await follow(session, state, timeout, None), require_all)
+    return report_gaps(state if detach else await follow(session, state, timeout, None))
 
 
 async def _change_copy(session: Session, name: str, verb: str, body: Document, dry_run: bool) -> Deployment:
@@ -223,4 +224,4 @@ async def move_copy(session: Session, /, name: str, node: str, *, source: str | 
     """Places the stateful copy of `source` on `node`, without its data. It starts there when its data folder has files."""
     if not dry_run:
         session.check_unprotected("move_copy")
-    return await _change_copy(session, name, "move", {"node": node} | ({"from": source} if source else {}), dry_run)
+    return await _change_copy(session, name, "move", without_none(node=node, **{"from": not_empty("source", source)}), dry_run)

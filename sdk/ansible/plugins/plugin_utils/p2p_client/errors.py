@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from typing import Any
 
 _CONTROL = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f]")
@@ -93,6 +94,35 @@ class Conflict(P2PError):
     code = "conflict"
 
 
+@dataclass(frozen=True)
+class Risk:
+    """The harm that a change would do."""
+    kind: str  # outage, cluster, data or removal
+    subject: str  # a service, machine or variable; empty for the whole cluster
+    text: str
+    accept: str  # what accepts this risk and no other: "outage:db"
+
+
+class RiskNotAccepted(Conflict):
+    """The node has refused a change that would do harm. To make it anyway, repeat the call with `accept=error.accept`."""
+
+    @property
+    def risks(self) -> list[Risk]:
+        rows = self.detail.get("risks")
+        return [Risk(*(str(row.get(name) or "") for name in ("kind", "subject", "text", "accept")))
+                for row in (rows if isinstance(rows, list) else ()) if isinstance(row, dict)]
+
+    @property
+    def accept(self) -> list[str]:
+        """The names of `risks`. The refused call's own `accept` is not among them."""
+        return list(dict.fromkeys(risk.accept for risk in self.risks))
+
+    def __str__(self) -> str:
+        if not self.risks:
+            return super().__str__()
+        return printable(f"{'; '.join(dict.fromkeys(risk.text for risk in self.risks))}; repeat with accept={self.accept}")
+
+
 class TooLarge(P2PError):
     code = "too_large"
 
@@ -127,8 +157,11 @@ def node_error(code: object, message: object, detail: object) -> P2PError:
     """A code of a later release gives a plain P2PError."""
     members = dict(detail) if isinstance(detail, dict) else {}
     name, hint = code if isinstance(code, str) else "internal", members.pop("hint", "")
-    return _CLASSES.get(name, P2PError)(message if isinstance(message, str) and message else name,
-                                        hint if isinstance(hint, str) else "", code=name, detail=members, from_node=True)
+    kind = _CLASSES.get(name, P2PError)
+    if kind is Conflict and members.get("reason") == "risk":
+        kind = RiskNotAccepted
+    return kind(message if isinstance(message, str) and message else name, hint if isinstance(hint, str) else "", code=name,
+                detail=members, from_node=True)
 
 
 def error_in(problem: dict[str, Any]) -> P2PError:

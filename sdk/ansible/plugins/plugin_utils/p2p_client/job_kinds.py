@@ -9,7 +9,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 
-from .calls import amount, milliseconds, without_none
+from .calls import Accept, accept_member, amount, milliseconds, without_none
 from .documents import Document
 from .errors import InvalidParams
 
@@ -44,11 +44,13 @@ class JobSpec:
     batch: int | str | None = None
     batch_wait: float | None = None
     max_failures: int | str | None = None
+    accept: Accept = ()  # the risks of the job, such as "outage:db"
 
     def members(self) -> Document:
-        return without_none(name=self.name, timeout_ms=milliseconds(self.timeout), batch=amount("batch", self.batch),
-                            batch_wait_ms=milliseconds(self.batch_wait or None),
-                            max_failures=0 if self.max_failures is None and self.batch is not None else self.max_failures)
+        return accept_member(self.accept) | without_none(
+            name=self.name, timeout_ms=milliseconds(self.timeout), batch=amount("batch", self.batch),
+            batch_wait_ms=milliseconds(self.batch_wait or None),
+            max_failures=0 if self.max_failures is None and self.batch is not None else self.max_failures)
 
 
 @dataclass(frozen=True)
@@ -88,15 +90,14 @@ class Command(JobSpec):
 
 @dataclass(frozen=True, kw_only=True)
 class _Restarting(JobSpec):
-    allow_outage: bool = False
     force: bool = False  # restart a machine although its checks object
     wait_jobs: bool = False  # wait for the other jobs that the restart would end
-    keep_available: bool = False  # wait, and then fail, instead of stopping a service's last ready copy
+    keep_available: bool = False  # refuse even the outages that need no `accept`
     ignore_services: bool = False  # do not wait for deployed services
 
     def members(self) -> Document:
-        return super().members() | without_none(allow_outage=self.allow_outage or None, force=self.force or None,
-                                                wait_jobs=self.wait_jobs or None, keep_available=self.keep_available or None,
+        return super().members() | without_none(force=self.force or None, wait_jobs=self.wait_jobs or None,
+                                                keep_available=self.keep_available or None,
                                                 ignore_services=self.ignore_services or None)
 
 
@@ -147,10 +148,10 @@ class Unit(JobSpec):
 
 @dataclass(frozen=True)
 class Runbook(JobSpec):
-    """A saved job: Runbook("vacuum", {"table": "users"}). It has its own options, so the node refuses any others."""
+    """A saved job: Runbook("vacuum", {"table": "users"}). It has its own options, so the node refuses any but `accept`."""
     runbook: str
     params: Mapping[str, str] = field(default_factory=dict)
-    keep_available: bool = field(default=False, kw_only=True)  # the exception, for a runbook that reboots
+    keep_available: bool = field(default=False, kw_only=True)  # withdraws the runbook's own acceptance
 
     def members(self) -> Document:
         return super().members() | without_none(runbook=self.runbook, params=dict(self.params),

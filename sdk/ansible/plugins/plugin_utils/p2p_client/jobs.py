@@ -7,17 +7,17 @@ import contextlib
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 
-from .calls import post_slow, without_none
+from .calls import Accept, accept_member, post_slow, without_none
 from .documents import Document, malformed, member, rows
 from .errors import Conflict, InvalidParams, MethodNotFound, OutcomeUnknown, P2PError
 from .exchange import Request, path_of
 from .job_documents import Job, PackageRow, Plan, job_of, package_row_of, plan_of
 from .job_following import CLEANUP_SECONDS, cancel_after_interrupt, follow
-from .job_kinds import Command, JobSpec, Rollback, Upgrade, Word, input_flag, texts, variables
+from .job_kinds import Command, JobSpec, Rollback, Runbook, Upgrade, Word, input_flag, texts, variables
 from .job_output import JobOutput, OnOutput
 from .packages import Package, job_name, read_packages, upload
 from .results import Results, RunResult, names_text, warn
-from .selection import Selection, Selector, check_selection
+from .selection import Omitted, Selection, Selector, check_selection
 from .session import Session
 from .waiting import Steps, Tasks, after
 
@@ -60,12 +60,17 @@ async def _start(session: Session, request: Steps[Document], selection: Selectio
     return started
 
 
-async def job_request(session: Session, spec: JobSpec, selection: Selection) -> tuple[Document, list[Package]]:
+async def job_request(session: Session, spec: JobSpec, selection: Selection,
+                      accept: Accept) -> tuple[Document, list[Package]]:
     """The body of POST /jobs, and the packages that the node needs for it."""
     if not isinstance(spec, JobSpec):
         raise InvalidParams("expected a Command, Configure, Patch, Reboot, Runbook, Unit, Upgrade, Rollback or FinishUpgrade, "
                             f"not {type(spec).__name__}")
-    body = spec.members() | without_none(select=selection.select() or None)
+    body = spec.members()
+    body |= accept_member(body.get("accept", ()), accept)
+    has_own_machines = isinstance(spec, Runbook) or "in" in body
+    if selection.values or not has_own_machines:
+        body["select"] = selection.select_or_all()
     needed: list[Package] = []
     if isinstance(spec, Command) and (account := session.account(spec.user) if spec.in_service is None else spec.user):
         body["as"] = account
@@ -94,10 +99,10 @@ async def _share(session: Session, packages: list[Package], planned: Document) -
                         _LONGEST_CHECK_SECONDS, True)
 
 
-async def _submit(session: Session, spec: JobSpec, key: str | None, selection: Selection) -> Document:
+async def _submit(session: Session, spec: JobSpec, key: str | None, selection: Selection, accept: Accept = ()) -> Document:
     if key == "":
         raise InvalidParams("key: must not be empty", "for no key, leave the argument out")
-    body, packages = await job_request(session, spec, selection)
+    body, packages = await job_request(session, spec, selection, accept)
     if packages:
         try:
             planned = await _quick_plan(session, body)  # a refusal comes before the upload
@@ -109,14 +114,15 @@ async def _submit(session: Session, spec: JobSpec, key: str | None, selection: S
     return await _start(session, _post_job(session, body | without_none(key=key)), selection)
 
 
-async def plan(session: Session, /, spec: JobSpec, *, check_machines: bool = False, **selectors: Selector) -> Plan:
+async def plan(session: Session, /, spec: JobSpec, *, check_machines: bool = False, accept: Accept = (),
+               **selectors: Selector) -> Plan:
     """What `start` would do. With `check_machines`, the packages of an Upgrade are uploaded, and each machine checks them."""
     if check_machines:
         session.check_unprotected("plan")
         if not isinstance(spec, Upgrade):
             raise InvalidParams("check_machines: only valid with an Upgrade")
     selection = Selection(selectors)
-    body, packages = await job_request(session, spec, selection)
+    body, packages = await job_request(session, spec, selection, accept)
     planned = await _quick_plan(session, body)
     if "batches" not in planned:
         raise InvalidParams("plan: the node runs an earlier release, which does not report the batches", "upgrade it")
@@ -126,10 +132,12 @@ async def plan(session: Session, /, spec: JobSpec, *, check_machines: bool = Fal
     return plan_of(planned, selection.warnings)
 
 
-async def start(session: Session, /, spec: JobSpec, *, key: str | None = None, **selectors: Selector) -> Job:
-    """Starts a job on the selected machines, or on all; `attach` waits for it. The same `key` returns the same job."""
+async def start(session: Session, /, spec: JobSpec, *, key: str | None = None, accept: Accept = (),
+                **selectors: Selector) -> Job:
+    """Starts a job on the selected machines, or on all; `attach` waits for it. The same `key` returns the same job.
+    Raises RiskNotAccepted if the job would do harm that `accept` does not name."""
     session.check_unprotected("start")
-    return job_of(await _submit(session, spec, key, Selection(selectors)))
+    return job_of(await _submit(session, spec, key, Selection(selectors), accept))
 
 
 async def run(session: Session, /, command: Word | Sequence[Word] | None = None, *, script: str | bytes | None = None,
@@ -219,8 +227,13 @@ async def cancel(session: Session, /, job_id: str) -> Job:
     return job_of((await session.send(Request("DELETE", path_of("jobs", job_id), is_idempotent=True))).document)
 
 
-async def _post_retry(session: Session, job_id: str, nodes: str | Sequence[str] | None, **options: object) -> Document:
-    body = without_none(nodes=None if nodes is None else texts("nodes", nodes), **options)
+async def _post_retry(session: Session, job_id: str, nodes: str | Sequence[str] | Omitted, accept: Accept,
+                      **options: object) -> Document:
+    body = without_none(**options) | accept_member(accept)
+    if not isinstance(nodes, Omitted):
+        if not isinstance(nodes, Iterable) or nodes == "":
+            raise InvalidParams("nodes: expected a node id or a list of them", "to retry on all machines, leave the argument out")
+        body["nodes"] = texts("nodes", nodes)
     try:
         return await session.post(path_of("jobs", job_id, "retry"), body, is_idempotent="dry_run" in body)
     except MethodNotFound as error:
@@ -228,22 +241,22 @@ async def _post_retry(session: Session, job_id: str, nodes: str | Sequence[str] 
         raise
 
 
-async def plan_retry(session: Session, /, job_id: str, *, unknown: bool = False, nodes: str | Sequence[str] | None = None,
-                     allow_outage: bool = False, force: bool = False, keep_available: bool = False,
-                     ignore_services: bool = False) -> Plan:
+async def plan_retry(session: Session, /, job_id: str, *, unknown: bool = False,
+                     nodes: str | Sequence[str] | Omitted = Omitted.ARGUMENT, accept: Accept = (), force: bool = False,
+                     keep_available: bool = False, ignore_services: bool = False) -> Plan:
     """What `retry` would do."""
-    return plan_of(await _post_retry(session, job_id, nodes, dry_run=True, unknown=unknown, allow_outage=allow_outage,
-                                     force=force or None, keep_available=keep_available or None,
-                                     ignore_services=ignore_services or None), [])
+    return plan_of(await _post_retry(session, job_id, nodes, accept, dry_run=True, unknown=unknown, force=force or None,
+                                     keep_available=keep_available or None, ignore_services=ignore_services or None), [])
 
 
-async def retry(session: Session, /, job_id: str, *, unknown: bool = False, nodes: str | Sequence[str] | None = None,
-                allow_outage: bool = False, force: bool = False, env: Mapping[str, Word] | None = None,
-                stdin: bool = False, keep_available: bool = False, ignore_services: bool = False) -> Job | None:
+async def retry(session: Session, /, job_id: str, *, unknown: bool = False,
+                nodes: str | Sequence[str] | Omitted = Omitted.ARGUMENT, accept: Accept = (), force: bool = False,
+                env: Mapping[str, Word] | None = None, stdin: bool = False, keep_available: bool = False,
+                ignore_services: bool = False) -> Job | None:
     """Starts a job again where it has failed or not run, and with `unknown` also where it may have run. Returns None if there
     is no such machine. `nodes` limits it to these ids. The node stores neither `env` nor the input, so pass them again."""
     session.check_unprotected("retry")
-    request = _post_retry(session, job_id, nodes, unknown=unknown, allow_outage=allow_outage, env=variables(env),
+    request = _post_retry(session, job_id, nodes, accept, unknown=unknown, env=variables(env),
                           stdin=input_flag(stdin), force=force or None, keep_available=keep_available or None,
                           ignore_services=ignore_services or None)
     started = await _start(session, request, Selection({}))

@@ -16,7 +16,7 @@ from collections.abc import Callable
 from typing import Any, Generic, TypeVar
 
 from . import calls
-from .selection import SELECTOR_NAMES, common_selectors
+from .selection import SELECTOR_NAMES, Omitted, common_selectors
 from .session import Session
 from .waiting import Steps
 
@@ -49,14 +49,14 @@ class Proxy(Generic[R]):
     def idempotent(self) -> Proxy[R]:
         return self._with(idempotent=True)
 
-    def all(self, selector: str | None = None, **options: Any) -> Proxy[R]:
+    def all(self, selector: str | Omitted = Omitted.ARGUMENT, **options: Any) -> Proxy[R]:
         """`selector` is a glob such as "web-*", "role:worker" or "tag:disk=ssd". The options are those of `broadcast`.
 
         A machine must match `selector` and all selectors among the options.
         """
         selectors = [{name: options.pop(name) for name in list(options) if name in SELECTOR_NAMES}]
-        if selector is not None:
-            kind, _, value = selector.partition(":")
+        if not isinstance(selector, Omitted):
+            kind, _, value = (selector or "").partition(":")
             selectors.append({kind: value} if kind in ("role", "tag") else {"node": selector})
         return self._with(*selectors, **options)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
-from .calls import milliseconds, without_none
+from .calls import Accept, milliseconds, without_none
 from .documents import Document, member, optional, rows
 from .errors import InvalidParams, NotFound
 from .exchange import Request, path_of
@@ -26,6 +26,7 @@ class SavedRunbook:
     schedule: Document | None  # with `when` it runs in words, `paused`, the `next` times and the `recent` results
     raw: Document = field(repr=False)
     services: list[str] = field(default_factory=list)  # that may start it
+    accept: list[str] = field(default_factory=list)  # the risks that every run accepts
 
 
 @dataclass(frozen=True)
@@ -62,7 +63,8 @@ async def _change(request: Steps[Document]) -> RunbookChange:
 async def list_runbooks(session: Session, /) -> list[SavedRunbook]:
     """The runbooks that the caller may run."""
     return [SavedRunbook(member(row, "name", str), member(row, "description", str), member(row, "kind", str),
-                         member(row, "params", list), optional(row, "schedule", dict), row, member(row, "for", list))
+                         member(row, "params", list), optional(row, "schedule", dict), row, member(row, "for", list),
+                         member(row, "accept", list))
             for row in rows(await _response(session.get("/runbooks")), "runbooks")]
 
 
@@ -83,13 +85,16 @@ async def apply_runbooks(session: Session, /, definitions: Iterable[Document], *
 async def set_runbook(session: Session, /, name: str, spec: JobSpec, *, description: str | None = None,
                       params: Mapping[str, str] | None = None, defaults: Mapping[str, str] | None = None,
                       cron: str | None = None, zone: str | None = None, late: float | None = None, dry_run: bool = False,
-                      services: str | Iterable[str] | None = None, **selectors: Selector) -> RunbookChange:
+                      services: str | Iterable[str] | None = None, accept: Accept = (), **selectors: Selector) -> RunbookChange:
     """Saves a Command, Unit, Reboot or Patch, and starts nothing. `params` has each parameter's pattern. `services` is
-    --for: the deployed services that may start it. To replace a runbook that has some, repeat them or pass []."""
+    --for: the deployed services that may start it. To replace a runbook that has some, repeat them or pass [].
+    Every run accepts the risks in `accept`."""
     params, defaults = params or {}, defaults or {}
     if unknown := sorted(defaults.keys() - params.keys()):
         raise InvalidParams(f"defaults: no parameter {names_text(unknown)}", "add its pattern to params")
-    job, _ = await job_request(session, spec, Selection(selectors))
+    job, _ = await job_request(session, spec, Selection(selectors), accept)
+    if not selectors:
+        job.pop("select", None)  # it would turn a stored runbook into a changed one
     if job.get("stdin") is False:
         del job["stdin"]
     declared = [without_none(name=key, pattern=pattern, default=defaults.get(key)) for key, pattern in params.items()]

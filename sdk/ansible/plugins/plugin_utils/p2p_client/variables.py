@@ -6,12 +6,12 @@ import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
-from .calls import amount, milliseconds, without_none
+from .calls import Accept, accept_member, amount, milliseconds, without_none
 from .documents import Document, member, number, optional, rows
 from .errors import Conflict, P2PError, PartialFailure, Timeout, Unavailable, Unreachable, outcome_unknown
 from .exchange import Request, path_of
 from .results import names_text, warn
-from .selection import Selection, Selector
+from .selection import Omitted, Selection, Selector, given_selectors
 from .session import Session
 from .waiting import sleep
 
@@ -88,13 +88,14 @@ async def _follow(session: Session, change: Document) -> VarChange:
                      {member(row, "node_id", str): member(row, "state", str) for row in rows(change, "nodes")}, change)
 
 
-async def _change(session: Session, entries: Document, node: Selector | None, label: Selector | None, batch: int | str | None,
-                  healthy_for: float | None, force: bool, dry_run: bool, reload: bool) -> VarChange:
+async def _change(session: Session, entries: Document, node: Selector | Omitted, label: Selector | Omitted,
+                  batch: int | str | None, healthy_for: float | None, force: bool, dry_run: bool, reload: bool,
+                  accept: Accept) -> VarChange:
     if not dry_run:
         session.check_unprotected("a change of variables")
-    body = without_none(**entries, **Selection(without_none(node=node, label=label)).select(), batch=amount("batch", batch),
+    body = without_none(**entries, **Selection(given_selectors(node=node, label=label)).select(), batch=amount("batch", batch),
                         healthy_for_ms=0 if healthy_for == 0 else milliseconds(healthy_for), force=force, dry_run=dry_run,
-                        reload=reload or None)
+                        reload=reload or None) | accept_member(accept)
     return await _follow(session, await session.post("/vars", body, is_idempotent=dry_run))
 
 
@@ -104,32 +105,34 @@ def _source(node: Selector | None, label: Selector | None) -> Document | None:
     return Selection(without_none(node=node, label=label)).select()
 
 
-async def set_vars(session: Session, /, values: Mapping[str, str], *, secret: bool = True, node: Selector | None = None,
-                   label: Selector | None = None, services: str | Iterable[str] | None = None, batch: int | str | None = None,
-                   healthy_for: float | None = None, force: bool = False, dry_run: bool = False,
-                   reload: bool = False, from_node: Selector | None = None, from_label: Selector | None = None) -> VarChange:
+async def set_vars(session: Session, /, values: Mapping[str, str], *, secret: bool = True,
+                   node: Selector | Omitted = Omitted.ARGUMENT, label: Selector | Omitted = Omitted.ARGUMENT,
+                   services: str | Iterable[str] | None = None, batch: int | str | None = None, healthy_for: float | None = None,
+                   force: bool = False, dry_run: bool = False, reload: bool = False, from_node: Selector | None = None,
+                   from_label: Selector | None = None, accept: Accept = ()) -> VarChange:
     """Sets the values as one change, and waits for its end. `services` is --for. An interrupt leaves the change running."""
     entries = {"set": [{"name": name, "value": value, "secret": secret} for name, value in values.items()],
                "for": None if services is None else _list(services), "from": _source(from_node, from_label)}
-    return await _change(session, entries, node, label, batch, healthy_for, force, dry_run, reload)
+    return await _change(session, entries, node, label, batch, healthy_for, force, dry_run, reload, accept)
 
 
-async def move_vars(session: Session, /, names: str | Iterable[str], *, node: Selector | None = None,
-                    label: Selector | None = None, from_node: Selector | None = None, from_label: Selector | None = None,
-                    services: str | Iterable[str] | None = None, batch: int | str | None = None,
-                    healthy_for: float | None = None, force: bool = False, dry_run: bool = False,
-                    reload: bool = False) -> VarChange:
+async def move_vars(session: Session, /, names: str | Iterable[str], *, node: Selector | Omitted = Omitted.ARGUMENT,
+                    label: Selector | Omitted = Omitted.ARGUMENT, from_node: Selector | None = None,
+                    from_label: Selector | None = None, services: str | Iterable[str] | None = None,
+                    batch: int | str | None = None, healthy_for: float | None = None, force: bool = False,
+                    dry_run: bool = False, reload: bool = False, accept: Accept = ()) -> VarChange:
     """Gives entries these selectors, and keeps their values. `from_node` and `from_label` choose among several of one name."""
     entries = {"move": _list(names), "for": None if services is None else _list(services),
                "from": _source(from_node, from_label)}
-    return await _change(session, entries, node, label, batch, healthy_for, force, dry_run, reload)
+    return await _change(session, entries, node, label, batch, healthy_for, force, dry_run, reload, accept)
 
 
-async def remove_vars(session: Session, /, names: str | Iterable[str], *, node: Selector | None = None,
-                      label: Selector | None = None, batch: int | str | None = None, healthy_for: float | None = None,
-                      force: bool = False, dry_run: bool = False, reload: bool = False) -> VarChange:
+async def remove_vars(session: Session, /, names: str | Iterable[str], *, node: Selector | Omitted = Omitted.ARGUMENT,
+                      label: Selector | Omitted = Omitted.ARGUMENT, batch: int | str | None = None,
+                      healthy_for: float | None = None, force: bool = False, dry_run: bool = False, reload: bool = False,
+                      accept: Accept = ()) -> VarChange:
     """Removes the entries that were set with exactly these selectors."""
-    return await _change(session, {"remove": _list(names)}, node, label, batch, healthy_for, force, dry_run, reload)
+    return await _change(session, {"remove": _list(names)}, node, label, batch, healthy_for, force, dry_run, reload, accept)
 
 
 async def cancel_var_change(session: Session, /) -> VarChange:
