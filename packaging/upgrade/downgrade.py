@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import glob
+import hashlib
 import json
 import re
 from collections.abc import Iterator
@@ -11,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from system import Failure
-from toml_keys import keys_in
+from toml_keys import keys_in, text_keys_in
 
 # With the release that has added each. Earlier ones refuse a file that has the key.
 NODE_SETTINGS = {"services.health_interval": (1, 3), "services.retry_failed": (1, 4), "audit.service_calls": (1, 4),
@@ -58,6 +59,16 @@ def _service_settings(text: str) -> set[str]:
     return keys
 
 
+def _variables_typed_by_config(text: str) -> list[str]:
+    keys, texts = keys_in(text), text_keys_in(text)
+    names = [key[len("vars."):] for key in keys if re.fullmatch(r"vars\.[^.]+", key)]
+    return [name for name in names if f"config.{name}" in keys - texts and f"vars.{name}.type" not in keys]
+
+
+def _relies_on_defaults(job: dict[str, Any]) -> bool:
+    return bool("reboot" in job or job.get("patch", {}).get("reboot") or "|" in job.get("command", "") + job.get("script", ""))
+
+
 def _is_extended_cron(expression: str) -> bool:
     """As CronFields::is_extended in the node."""
     fields = expression.lower().split()
@@ -87,14 +98,15 @@ class Downgrade:
     def obstacles(self) -> list[str]:
         """Why the earlier release cannot take over. An attempt would be undone, but only after an outage."""
         return [*self._newer_format(), *self._refused_settings(), *self._refused_services(running=True),
-                *self._lost_accounts(), *self._silenced_receivers()]
+                *self._lost_accounts(), *self._lost_types(), *self._lost_drain(), *self._unreadable_runbooks(),
+                *self._silenced_receivers()]
 
     def losses(self) -> list[str]:
         found = list(self._refused_services(running=False))
         # Early builds of 1.4.0 read state format 5, but know nothing of teams.
         for is_lacking, uses in ((self._is_before((1, 3)), self._uses_of_1_3), (self._is_before((1, 4)), self._uses_of_1_4),
                                  ("# knows teams" not in self.state_check, self._uses_of_teams),
-                                 (self._is_before((1, 5)), self._uses_of_1_5)):
+                                 (self._is_before((1, 5)), self._uses_of_1_5), (self._is_before((2, 0)), self._uses_of_2_0)):
             try:
                 if is_lacking:
                     found += [f"{self.version} {effect}: {_listed(names)}" for effect, names in uses().items() if names]
@@ -146,6 +158,34 @@ class Downgrade:
             elif records and not used & {"isolation", "program"}:
                 yield (f"{self.version} would run the service {folder.name} under the node's account, without its data; "
                        'deploy it with `isolation = "auto"`')
+
+    def _lost_types(self) -> Iterator[str]:
+        """Release 1.5.0 gives text to a variable that declares no type, so "false" would count as true."""
+        if not self._is_before((2, 0)):
+            return
+        inherited = [line for path in self.state.glob("nodes/*/inherited-types") for line in _text(path).splitlines()]
+        for folder in sorted(self.services):
+            if not (names := _variables_typed_by_config(_text(folder / "service.toml"))):
+                continue
+            digest = hashlib.sha256((folder / "service.toml").read_bytes()).hexdigest()
+            versions = [digest, *re.findall(r'"package":\s*"(\w+)"', _text(folder / ".deployed"))]
+            if not any(f"{folder.name} {version}" in inherited for version in versions):
+                yield (f"{self.version} would give the service {folder.name} text for {_listed(names)}; declare the `type` "
+                       "in `vars` of its service.toml")
+
+    def _lost_drain(self) -> Iterator[str]:
+        if self._is_before((2, 0)) and any(self.state.glob("nodes/*/drain.json")):
+            yield f"{self.version} would end the drain of this machine; end it yourself with `p2p_admin resume` first"
+
+    def _unreadable_runbooks(self) -> Iterator[str]:
+        if not self._is_before((2, 0)):
+            return
+        try:
+            names = [runbook["name"] for runbook in self._runbooks() if "accept" in runbook.get("job", {})]
+        except Failure:  # `losses` reports it
+            return
+        if names:
+            yield f"{self.version} cannot run the runbooks {_listed(names)}; set them again without --accept, or remove them"
 
     def _silenced_receivers(self) -> Iterator[str]:
         if self._is_before((1, 3)) or not self._is_before((1, 4)):
@@ -238,6 +278,13 @@ class Downgrade:
             "keeps the cluster's title and colour, but shows them nowhere":
                 [row[member] for row in _document(self.state / "notify.json").get("titles", {}).values()
                  for member in ("title", "color") if member in row],
+        }
+
+    def _uses_of_2_0(self) -> dict[str, list[str]]:
+        return {
+            "lets these runbooks stop the last copy of a service, and hides a failure in their pipelines":
+                [row["definition"]["name"] for row in self._rows("runbooks.json", "runbooks")
+                 if row.get("safe_defaults") and _relies_on_defaults(row["definition"]["job"])],
         }
 
     def _uses_of_teams(self) -> dict[str, list[str]]:

@@ -1,5 +1,6 @@
 """What a rollback says about settings that the earlier release refuses. tests/machines/going_back_test.py uses real state."""
 
+import hashlib
 import json
 import re
 import tempfile
@@ -72,6 +73,24 @@ class Downgrades(unittest.TestCase):
         for phase, losses in (("trying", 1), ("ended", 0)):
             table = '{"changes": [{"phase": "%s", "vars": [{"name": "A", "reload": true}]}]}' % phase
             self.assertEqual(len(self.machine("1.3.0", {"vars.json": table}).losses()), losses)
+
+    def test_a_variable_with_the_type_of_its_config_forbids_the_rollback_unless_it_still_gets_text(self):
+        typed = "vars.purge = 'PURGE'\n[config]\npurge = false\n"
+        digest = hashlib.sha256(typed.encode()).hexdigest()
+        for text, inherited, obstacles in ((typed, "", 1), (typed, f"shop {digest}", 0), (typed, f"shop {digest} renewed", 1),
+                                           (typed, "shop abc", 0), (typed.replace("false", "'no'"), "", 0),
+                                           (typed.replace("'PURGE'", "{ name = 'PURGE', type = 'boolean' }"), "", 0)):
+            state = self.machine("1.5.0", {"shop/service.toml": text, "shop/.deployed": '{"package":"abc"}',
+                                           "nodes/8001/inherited-types": inherited}).state
+            found = Downgrade("1.5.0", "# runs programs\n", state, state, {state / "shop": True}).obstacles()
+            self.assertEqual(len(found), obstacles, (text, inherited))
+
+    def test_a_drain_and_a_stored_acceptance_forbid_the_rollback(self):
+        runbooks = json.dumps({"runbooks": [{"definition": {"name": "nightly", "job": {"reboot": {}, "accept": ["outage"]}}}]})
+        for files, advice in (({"nodes/8001/drain.json": "{}"}, "resume"), ({"runbooks.json": runbooks}, "nightly")):
+            (obstacle,) = self.machine("1.5.0", files).obstacles()
+            self.assertIn(advice, obstacle)
+            self.assertEqual(self.machine("2.0.0", files).obstacles(), [])
 
     def test_a_program_forbids_the_rollback_to_a_package_without_programs(self):
         old = self.machine("1.4.0", {"service.toml": "[program]\nrun = ['a']"})
