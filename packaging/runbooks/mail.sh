@@ -16,6 +16,17 @@ refuse() {
 }
 quoted() { printf '"%s"' "$(printf %s "$1" | sed 's/[\\"]/\\&/g')"; }
 
+# RFC 2047: one word on each line. Up to 30 bytes keep a line within 76 characters, and no word ends inside a character.
+encoded_words() {
+    printf '%s\n' "$1" | sed -E 's/.{1,27}[\x80-\xbf]{0,3}/&\n/g' | {
+        gap=''
+        while IFS= read -r part && [ -n "$part" ]; do
+            printf '%b=?utf-8?B?%s?=' "$gap" "$(printf %s "$part" | base64)"
+            gap='\n '
+        done
+    }
+}
+
 case $MAIL_URL in smtp://* | smtps://*) ;; *) refuse "MAIL_URL: expected smtp://HOST:PORT or smtps://HOST:PORT" ;; esac
 case $MAIL_FROM$MAIL_TO$P2P_EVENT_ID${MAIL_LOGIN-} in
     *[[:cntrl:]]*) refuse "MAIL_FROM, MAIL_TO and MAIL_LOGIN must each be a single line" ;;
@@ -37,7 +48,7 @@ case $MAIL_FROM in *'<'*'>'*)
     name=$(printf '%s\n' "${MAIL_FROM%<*}" | sed -E -e 's/^ +| +$//g' -e '/^".*"$/{s/^"|"$//g;s/\\(.)/\1/g;}')
     case $name in
         '') ;;
-        *[![:print:]]*) from="=?utf-8?B?$(printf %s "$name" | base64 -w 0)?= <$sender>" ;;
+        *[![:print:]]*) from="$(encoded_words "$name") <$sender>" ;;
         *) from="$(quoted "$name") <$sender>" ;;
     esac
     ;;
@@ -55,8 +66,11 @@ if [ -n "${MAIL_LOGIN-}" ]; then
     login="user = $(quoted "$MAIL_LOGIN")"
 fi
 
-# The subject is printable ASCII without encoded words. The body has the exact text.
-subject=$(printf '%s\n' "$P2P_EVENT_TEXT" | sed -e '2,$d' -e 's/[^ -~]/?/g' -e 's/=?/= ?/g' -e 's/^\(.\{120\}\)..*/\1.../')
+# The first line, without control characters and direction overrides. The body has the exact text.
+subject=$(printf '%s\n' "$P2P_EVENT_TEXT" | sed -E -e '2,$d' \
+    -e 's/[[:cntrl:]]|\xc2[\x80-\x9f]|\xe2\x80[\xa8-\xae]|\xe2\x81[\xa6-\xa9]/?/g' \
+    -e 's/^(([^\x80-\xbf][\x80-\xbf]{0,3}){120})[^\x80-\xbf].*/\1.../')
+case $subject in *[![:print:]]* | *'=?'*) subject=$(encoded_words "$subject") ;; esac
 send() {
     {
         printf '%s\n' "From: $from" "To: $to" "Subject: [p2p_admin] $subject" "Date: $(date -R)" \

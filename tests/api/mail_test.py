@@ -1,7 +1,9 @@
 """The mail runbook against Debian's aiosmtpd."""
 
+import base64
 import email.policy
 import logging
+import re
 import subprocess
 
 from aiosmtpd.controller import Controller
@@ -41,6 +43,19 @@ class Smtp(NotifyCase):
                              [(name, "p2p@example.org")])
             self.assertEqual((envelope.mail_from, mail["Message-ID"]), ("p2p@example.org", "<1@example.org>"))
             self.assertEqual(mail.get_content().splitlines(), ["failed", LINK])
+
+    def test_the_subject_keeps_any_alphabet(self):
+        self.listen()
+        long = "[Магазин] " + "ошибка 🔥 障害 " * 9
+        for text, subject in (("[Магазин] job failed", None), ("é" * 14, None), ("a =?utf-8?B?YQ==?= b", None), (long, None),
+                              ("x" * 26 + "🔥" * 30, None), ("я" * 121, "я" * 120 + "..."), ("a\u202eb\x1b\nc", "a?b?")):
+            self.assertEqual(self.send(P2P_EVENT_TEXT=text), 0, text)
+            content = self.mails.pop()[0].content.decode("ascii")
+            mail = email.message_from_string(content, policy=email.policy.strict)
+            self.assertEqual(mail["Subject"], "[p2p_admin] " + (subject or text))
+            self.assertLessEqual(max(map(len, content.splitlines())), 76, content)
+            for word in re.findall(r"=\?utf-8\?B\?(.*?)\?=", content):
+                base64.b64decode(word).decode()  # no word ends inside a character
 
     def test_every_recipient_is_found_among_the_names(self):
         self.listen()
