@@ -23,7 +23,7 @@ os.execvp("journalctl", ["journalctl", "--sync"])
 
 
 def write(machine, unit, entries):
-    machine.run(f"systemd-run --quiet --wait --collect -p LogRateLimitIntervalSec=0 --unit {unit} /usr/local/bin/writer "
+    machine.run(f"systemd-run --quiet --wait --collect -p LogRateLimitBurst=1000000 --unit {unit} /usr/local/bin/writer "
                 + shlex.quote(entries))
 
 
@@ -55,7 +55,7 @@ class Journal(MachinesTest):
                       "[Service]\nLogNamespace=till\nExecStart=/bin/sh -c 'echo paid; exec sleep 600'\n")
         self.web1.run("ln -s till.service /etc/systemd/system/cash.service && systemctl daemon-reload && systemctl start till")
         wait_for("the entry", lambda: "| paid" in self.logs("--unit cash").out)
-        self.assertIn(f"warning: {self.web1.name}: no such unit: tlil.service\n", self.logs("--unit cash --unit tlil").err)
+        self.assertIn(f"note: {self.web1.name}: no such unit: tlil.service\n", self.logs("--unit cash --unit tlil").err)
 
     def test_entries_are_merged_by_time_and_filtered(self):
         write(self.web1, "shop", '[(6, b"one"), (3, b"two (a.b)")]')

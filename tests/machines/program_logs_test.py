@@ -75,6 +75,26 @@ class ProgramLogs(MachinesTest):
             followed.append(follower.stdout.readline())
         self.assertEqual([json.loads(line)["message"] for line in followed], [*wanted[-3:], "order followed"])
 
+    def test_journald_keeps_a_quiet_service_beside_more_than_60_000_lines(self):
+        # Even with a large disk, which raises it, journald's default limit is at most 60,000 lines in 30 seconds.
+        for name in "loud1", "loud2", "loud3", "loud4":
+            self.ctl.put(f"/root/{name}/service.toml", PROGRAM.replace('vars = { KEY = "KEY" }', ""))
+            self.ctl.run(f"p2p_admin deploy /root/{name} --healthy-for 0s")
+            self.addCleanup(self.ctl.run, f"p2p_admin deploy rm {name} --yes")
+        for name in "loud1", "loud2", "loud3", "loud4":
+            self.tell(name, "seq 4000; for i in $(seq 22); do seq 950; sleep 1; done")
+        self.say("shop", r"for i in $(seq 100); do echo tick $i; sleep 0.25; done; printf 'tock\342\200\256\n'", "tock")
+        self.ctl.run("journalctl --sync")
+        self.assertGreater(int(self.ctl.run("journalctl -o cat P2P_SERVICE=loud{1,2,3,4} | wc -l").out), 60_000)
+        self.assertEqual(self.ctl.run("journalctl -o cat P2P_SERVICE=shop").out.count("| tick "), 100)
+        self.assertEqual(self.said("--service shop --grep tick --since 1h"), [f"tick {n}" for n in range(1, 101)])
+        self.assertIn(r"| tock\u202e", self.ctl.run("p2p_admin logs --service shop --grep tock --tail 1").out)
+
+    def test_journald_keeps_what_the_unit_of_a_service_sends_it(self):
+        self.say("mail", "seq 70000 | logger --tag direct; echo sent them", "sent them")
+        self.ctl.run("journalctl --sync")
+        self.assertEqual(self.ctl.run("journalctl -o cat --identifier direct | wc -l").out, "70000\n")
+
     def test_a_crash_report_is_still_there_after_the_restart(self):
         self.tell("mail", "echo registers > hs_err_pid7.log; exit 134")
         line, = wait_for("the message", lambda: self.lines("--service mail --grep 'crash report' --tail 1"))

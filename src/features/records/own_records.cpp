@@ -127,8 +127,9 @@ std::unique_ptr<system_service::LogLines> OwnRecords::read_log(const system_serv
     return std::make_unique<LogPage>(sources_.log, origin, filter, now);
   }
   const auto history = std::make_shared<ServiceHistory>(
-      ServiceHistory::Source{sources_.log, node_id_, run_, ::getuid(), journal->journal_namespace()}, filter,
-      now);
+      ServiceHistory::Source{sources_.log, node_id_, run_, ::getuid(), journal->journal_namespace(),
+                             journal->last_lines()},
+      filter, now);
   system_service::LogFilter rest = filter;
   rest.after = history->end();
   return std::make_unique<ServiceLog>(history, *sources_.journal, filter.follow ? follow(rest) : nullptr);

@@ -23,6 +23,9 @@ constexpr std::array fixed_properties = std::to_array<FixedProperty>({
     {"CPUAccounting=yes"},
     {"MemoryAccounting=yes"},
     {"LimitNOFILE=65536"},
+    // journald's rate limit, out of reach. An interval of 0 would mean its default.
+    {"LogRateLimitIntervalSec=1s", 240},
+    {"LogRateLimitBurst=1000000", 240},
     {"StateDirectoryMode=0700"},
     {"CacheDirectoryMode=0700"},
     {"UMask=0077"},

@@ -7,6 +7,7 @@
 
 #include "base/json/json.hpp"
 #include "base/text/cut_text.hpp"
+#include "base/text/direction_marks.hpp"
 #include "base/text/utf8.hpp"
 
 namespace p2p {
@@ -142,6 +143,8 @@ std::string escape_control(std::string_view text) {
       out += replacement_character;
     } else if (is_control(text.substr(0, length))) {
       append_escaped(text.substr(0, length), out);
+    } else if (starts_with_direction_control(text)) {
+      out += escape_direction_controls(text.substr(0, length));
     } else {
       out += text.substr(0, length);
     }

@@ -259,5 +259,11 @@ TEST(Log, escapes_control_characters) {
   EXPECT_EQ(escape_control("\x9b\xff"), "\ufffd\ufffd");
 }
 
+TEST(Log, escapes_direction_overrides_and_keeps_right_to_left_text) {
+  EXPECT_EQ(escape_control("\u202e.exe\u202c \u2066a\u2069 \u2028"),
+            "\\u202e.exe\\u202c \\u2066a\\u2069 \\u2028");
+  EXPECT_EQ(escape_control("\u05e9\u05dc \u2014 \u202f"), "\u05e9\u05dc \u2014 \u202f");
+}
+
 }  // namespace
 }  // namespace p2p

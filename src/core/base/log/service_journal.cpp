@@ -105,7 +105,7 @@ bool ServiceJournal::write(const LogLine& line, std::string_view message) {
   append_journal_field("P2P_NODE", node_, entry);
   append_journal_field("P2P_SERVICE", service, entry);
   const std::lock_guard lock(mutex_);
-  append_journal_field("P2P_LINE", JournalledLine{run_, count_line_of(service), line}.text(), entry);
+  append_journal_field("P2P_LINE", JournalledLine{run_, count_line_of(service, line), line}.text(), entry);
   if (entry.size() > JournalledLine::max_bytes) return false;
   if (waiting_.empty())
     if (const int error = send(entry, MSG_DONTWAIT); error != EAGAIN) return error == 0;
@@ -113,8 +113,17 @@ bool ServiceJournal::write(const LogLine& line, std::string_view message) {
   return true;
 }
 
-std::uint64_t ServiceJournal::count_line_of(const std::string& service) {
-  return counts_.size() < max_counted_services || counts_.contains(service) ? ++counts_[service] : 0;
+std::uint64_t ServiceJournal::count_line_of(const std::string& service, const LogLine& line) {
+  if (counts_.size() >= max_counted_services && !counts_.contains(service)) return 0;
+  LastServiceLine& last = counts_[service];
+  last.sequence = std::max(last.sequence, line.sequence);
+  last.time = line.time;
+  return ++last.number;
+}
+
+LastServiceLines ServiceJournal::last_lines() const {
+  const std::lock_guard lock(mutex_);
+  return counts_;
 }
 
 /// Returns errno, or 0.

@@ -36,6 +36,13 @@ struct JournalledLine {
   [[nodiscard]] static std::optional<JournalledLine> read(std::string_view text);
 };
 
+/// The newest line of a service in this run of the node.
+struct LastServiceLine {
+  std::uint64_t number = 0, sequence = 0;
+  WallTime time{};
+};
+using LastServiceLines = std::map<std::string, LastServiceLine>;
+
 class ServiceJournal {
  public:
   /// Entries that wait for journald. Further ones are dropped. Fewer than the log's ring has, where readers find them.
@@ -51,12 +58,14 @@ class ServiceJournal {
   /// False if the line is not of a service, or cannot be sent. Then it belongs on stderr.
   [[nodiscard]] bool write(const LogLine& line, std::string_view message);
 
+  /// By these, a reader notices that the journal lacks a service's last lines.
+  [[nodiscard]] LastServiceLines last_lines() const;
   /// The unit's LogNamespace=; empty: none.
   [[nodiscard]] std::string journal_namespace() const;
   [[nodiscard]] std::uint64_t dropped() const noexcept { return dropped_.load(std::memory_order_relaxed); }
 
  private:
-  [[nodiscard]] std::uint64_t count_line_of(const std::string& service);
+  [[nodiscard]] std::uint64_t count_line_of(const std::string& service, const LogLine& line);
   [[nodiscard]] int send(std::string_view entry, int flags) const;
   void hold(const std::string& service, std::string entry);
   void send_waiting();
@@ -65,8 +74,8 @@ class ServiceJournal {
   const std::uint64_t run_;
   const UniqueFd socket_;
   std::atomic<std::uint64_t> dropped_{0};
-  std::mutex mutex_;  // guards all below
-  std::map<std::string, std::uint64_t> counts_;
+  mutable std::mutex mutex_;  // guards all below
+  LastServiceLines counts_;
   std::deque<std::string> waiting_;
   std::size_t waiting_bytes_ = 0;
   std::map<std::string, std::string> last_of_overflow_;  // by service; its number tells readers of the gap

@@ -40,19 +40,29 @@ ServiceHistory::ServiceHistory(const Source& source, const system_service::LogFi
       after_(resumed_position(filter)),
       tail_(after_ ? LogQuery::max_tail : static_cast<std::size_t>(filter.tail)) {
   reached_ = {.position = {run_, 1}, .time = now};
-  read_ring(source.ring);
+  read_ring(source.ring, source.last_lines);
   const bool ring_has_all = reached_.time < query_.since ||
                             (after_ && after_->run == run_ && after_->sequence + 1 >= oldest_in_ring_);
   if (ring_has_all || (found_.size() >= tail_ && !after_)) finish();
 }
 
-void ServiceHistory::read_ring(const LogRing& ring) {
+void ServiceHistory::read_ring(const LogRing& ring, const LastServiceLines& last_lines) {
+  for (const auto& [service, last] : last_lines) {
+    const LogLine probe{.trace = {}, .logger = "Service." + service, .message = {}, .fields = {}};
+    if (query_.matches_service(probe))
+      after_journal_[service] = {{run_, last.sequence + 1}, last.time, last.number + 1};
+  }
   newest_in_ring_ = ring.newest();
   oldest_in_ring_ = newest_in_ring_ + 1;
   for (auto lines = ring.read_before(oldest_in_ring_); !lines.empty();
        lines = ring.read_before(oldest_in_ring_)) {
-    for (const LogRing::Line& line : lines)
+    for (const LogRing::Line& line : lines) {
       if (is_wanted(*line, run_) && query_.matches(*line)) found_.push_back({run_, line});
+      const auto next = after_journal_.find(line->service());
+      if (next != after_journal_.end() && line->sequence < next->second.position.sequence &&
+          next->second.number > 1)
+        next->second = {{run_, line->sequence}, line->time, next->second.number - 1};
+    }
     oldest_in_ring_ = lines.back()->sequence;
     reached_ = {.position = {run_, oldest_in_ring_}, .time = lines.back()->time};
   }
@@ -94,7 +104,10 @@ void ServiceHistory::add(const JournalEntry& entry) {
   if (query_.matches_service(line)) check_for_gap(line.service(), mark);
   if (is_in_ring(mark.position)) return;
   reached_ = mark;
-  if (line.time < query_.since || !is_new(mark.position)) return finish();
+  if (line.time < query_.since || !is_new(mark.position)) {
+    warn_of_missing_ends();
+    return finish();
+  }
   const SecretScope secrets(line.service());
   line.message = masked_text(std::move(line.message));  // the value may have become a secret since
   line.fields = masked_value(std::move(line.fields));
@@ -110,12 +123,25 @@ void ServiceHistory::add(const JournalEntry& entry) {
 /// The journal is read backwards, so `mark` is the line before the one that was seen last.
 void ServiceHistory::check_for_gap(const std::string& service, const Mark& mark) {
   if (oldest_.size() >= max_tracked_services && !oldest_.contains(service)) return;
-  const Mark later = std::exchange(oldest_[service], mark);
+  Mark later = std::exchange(oldest_[service], mark);
+  if (is_in_ring(mark.position)) return;
+  if (const auto next = after_journal_.extract(service)) later = next.mapped();
   const std::uint64_t next_number = later.position.run == mark.position.run ? mark.number + 1 : 1;
-  if (later.number <= next_number || is_in_ring(mark.position)) return;
-  warn_before(later,
-              fmt::format("up to {} lines of {} are missing here, because the journal did not keep them",
-                          later.number - next_number, service));
+  if (later.number > next_number) warn_of_missing_lines(service, later, later.number - next_number);
+}
+
+void ServiceHistory::warn_of_missing_lines(const std::string& service, const Mark& next,
+                                           std::uint64_t count) {
+  warn_before(
+      next, fmt::format("up to {} lines of {} are missing here, because the journal did not keep them", count,
+                        service));
+}
+
+/// For the services whose last line is neither in the ring nor in the part of the journal that was wanted.
+void ServiceHistory::warn_of_missing_ends() {
+  for (const auto& [service, next] : after_journal_)
+    if (next.number > 1 && next.position.sequence <= oldest_in_ring_ && !oldest_.contains(service))
+      warn_of_missing_lines(service, next, next.number - 1);
 }
 
 Result<void> ServiceHistory::end_step(int status, std::string_view errors) {
@@ -129,6 +155,7 @@ Result<void> ServiceHistory::end_step(int status, std::string_view errors) {
   } else if (status != 0 && !errors.empty()) {
     give_up(journalctl_failed(status, errors).message());
   } else {
+    warn_of_missing_ends();
     warn_of_deleted_lines();
     finish();
   }

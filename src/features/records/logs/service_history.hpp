@@ -27,6 +27,7 @@ class ServiceHistory final : public JournalSteps {
     std::uint64_t run = 0;
     std::uint32_t uid = 0;
     std::string journal_namespace{};
+    LastServiceLines last_lines{};
   };
   /// Throws Error invalid_params. `now`: for `since`.
   ServiceHistory(const Source& source, const system_service::LogFilter& filter, WallTime now);
@@ -58,11 +59,13 @@ class ServiceHistory final : public JournalSteps {
     std::uint64_t number = 0;
   };
 
-  void read_ring(const LogRing& ring);
+  void read_ring(const LogRing& ring, const LastServiceLines& last_lines);
   [[nodiscard]] bool is_wanted(const LogLine& line, std::uint64_t run) const;
   [[nodiscard]] bool is_new(LogPosition position) const;
   [[nodiscard]] bool is_in_ring(LogPosition position) const;
   void check_for_gap(const std::string& service, const Mark& mark);
+  void warn_of_missing_lines(const std::string& service, const Mark& next, std::uint64_t count);
+  void warn_of_missing_ends();
   void warn_of_deleted_lines();
   void warn_before(const Mark& mark, std::string message);
   void finish();
@@ -77,9 +80,12 @@ class ServiceHistory final : public JournalSteps {
   const std::size_t tail_;
   Step step_ = Step::past;
   std::uint64_t oldest_in_ring_ = 0, newest_in_ring_ = 0;
-  LogRing::Line ring_notice_;            // that it has lost lines, unless the journal has them
-  Mark reached_;                         // the oldest line that was looked at
-  std::map<std::string, Mark> oldest_;   // the same for each service
+  LogRing::Line ring_notice_;           // that it has lost lines, unless the journal has them
+  Mark reached_;                        // the oldest line that was looked at
+  std::map<std::string, Mark> oldest_;  // the same for each service
+  // For each service, the line that should follow its newest one in the journal: its first in the ring, or else the next
+  // that it will write. An entry is removed when the search reaches that newest line.
+  std::map<std::string, Mark> after_journal_;
   std::vector<Found> found_;             // when it is done: the newest first
   std::size_t bytes_ = 0, surplus_ = 0;  // from the journal; entries read after the page was full
 };

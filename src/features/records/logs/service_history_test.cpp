@@ -19,7 +19,9 @@ struct JournalledNode {
   void log(const std::string& message, const std::string& service = "shop") {
     const LogRing::Line line = ring->add(
         {.time = now, .trace = {}, .logger = "Service." + service, .message = message, .fields = {}});
-    journal.push_back({.service_line = JournalledLine{run, ++counts[service], *line}.text()});
+    journal.push_back({.service_line = JournalledLine{run, ++counts[service].number, *line}.text()});
+    counts[service].sequence = line->sequence;
+    counts[service].time = now;
   }
   void restart() {
     ++run;
@@ -28,7 +30,7 @@ struct JournalledNode {
   }
   [[nodiscard]] ServiceHistory begin(LogFilter filter) const {
     if (filter.services.empty()) filter.services = {"shop"};
-    return {{*ring, "web-1", run, 123}, filter, now};
+    return {{*ring, "web-1", run, 123, "", counts}, filter, now};
   }
   /// `status` is that of journalctl.
   std::vector<std::string> read(const LogFilter& filter, int status = 0, std::string_view errors = "") {
@@ -49,7 +51,7 @@ struct JournalledNode {
   const WallTime now{std::chrono::hours(500'000)};
   std::uint64_t run = 10;
   std::optional<LogRing> ring{std::in_place, 3};
-  std::map<std::string, std::uint64_t> counts;
+  LastServiceLines counts;
   std::vector<JournalEntry> journal;
   std::vector<Value> rows;
 };
@@ -98,6 +100,33 @@ TEST(ServiceHistory, lines_that_the_journal_has_lost_are_reported) {
   EXPECT_THAT(node.read({.since = "1h"}).at(0), HasSubstr("older log lines of shop are no longer kept"));
   node.journal.clear();
   EXPECT_THAT(node.read({.since = "1h"}), ElementsAre(HasSubstr("raise log.ring"), "e"));
+}
+
+TEST(ServiceHistory, a_gap_after_the_newest_line_in_the_journal_is_reported) {
+  JournalledNode node;
+  for (const char* text : {"a", "b", "c"}) node.log(text);
+  for (int i = 0; i < 3; ++i) node.log("noise", "mail");
+  EXPECT_THAT(node.read({}), ElementsAre("a", "b", "c"));
+  node.journal.resize(1);
+  EXPECT_THAT(node.read({}), ElementsAre("a", HasSubstr("up to 2 lines of shop are missing")));
+  node.log("d");
+  node.journal.resize(1);
+  EXPECT_THAT(node.read({}), ElementsAre("a", HasSubstr("up to 2 lines of shop are missing"), "d"));
+}
+
+TEST(ServiceHistory, a_service_of_which_nothing_was_kept_does_not_look_silent) {
+  JournalledNode node;
+  node.log("a");
+  for (int i = 0; i < 4; ++i) node.log("noise", "mail");
+  node.journal.erase(node.journal.begin());
+  EXPECT_THAT(node.read({}), ElementsAre(HasSubstr("up to 1 lines of shop are missing")));
+}
+
+TEST(ServiceHistory, lines_that_only_the_ring_has_are_no_gap) {
+  JournalledNode node;
+  for (const char* text : {"a", "b", "c", "d"}) node.log(text);
+  node.journal.erase(node.journal.begin() + 2);
+  EXPECT_THAT(node.read({}), ElementsAre("a", "b", "c", "d"));
 }
 
 TEST(ServiceHistory, a_search_that_fails_returns_what_is_known_and_says_so) {

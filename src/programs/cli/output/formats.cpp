@@ -1,6 +1,7 @@
 #include "cli/output/formats.hpp"
 
 #include "base/json/json.hpp"
+#include "base/text/direction_marks.hpp"
 #include "base/text/lower_case.hpp"
 #include "cli/output/terminal.hpp"
 
@@ -42,10 +43,10 @@ bool is_plain(std::string_view text) {
   return true;
 }
 
-/// YAML parsers refuse U+FFFE and U+FFFF, and those of YAML 1.1 take U+2028 and U+2029 for line ends.
+/// YAML parsers refuse U+FFFE and U+FFFF.
 std::string escape_for_yaml(std::string text) {
-  constexpr std::pair<std::string_view, std::string_view> escapes[] = {
-      {"\u2028", "\\u2028"}, {"\u2029", "\\u2029"}, {"\xef\xbf\xbe", "\\ufffe"}, {"\xef\xbf\xbf", "\\uffff"}};
+  constexpr std::pair<std::string_view, std::string_view> escapes[] = {{"\xef\xbf\xbe", "\\ufffe"},
+                                                                       {"\xef\xbf\xbf", "\\uffff"}};
   for (const auto& [raw, escaped] : escapes) {
     std::string replaced;
     std::size_t done = 0;
@@ -112,6 +113,7 @@ bool is_machine_readable(OutputFormat output) noexcept {
 }
 
 std::string escape_json_controls(std::string json) {
+  if (json.contains('\xe2')) json = escape_direction_controls(json);
   constexpr char del = '\x7f', lead = '\xc2';  // U+0080 to U+00BF are `lead` and the byte of that value
   if (!json.contains(del) && !json.contains(lead)) return json;
   constexpr std::string_view hex = "0123456789abcdef";

@@ -224,8 +224,10 @@ void ResultPrinter::print(const Value& result) {
     for (const Value& item : result.as_array()) print_document(terminal_, output_, item);
   } else if (output_ == OutputFormat::name) {
     const Value list = result.is_array() ? result : Value::array({result});
-    for (const Value& item : list.as_array())
-      terminal_.out((item.is_string() ? item.as_string() : escape_json_controls(json::dump(item))) + '\n');
+    for (const Value& item : list.as_array()) {
+      const std::string text = item.is_string() ? item.as_string() : escape_json_controls(json::dump(item));
+      terminal_.out((terminal_.info().out_is_terminal ? escape_control_in_lines(text) : text) + '\n');
+    }
   } else {
     print_document(terminal_, output_, result);
   }

@@ -67,7 +67,7 @@ bool report_missing_journals(const Invocation& args, CliContext& cli, const Valu
   for (const auto& [reason, nodes] : partial)
     cli.terminal.err(fmt::format("incomplete: {}: {}\n", names_text(nodes, all_names), reason));
   for (const auto& [text, nodes] : notes)
-    cli.terminal.err(fmt::format("warning: {}: {}\n", names_text(nodes, all_names), text));
+    cli.terminal.err(fmt::format("note: {}: {}\n", names_text(nodes, all_names), text));
   return missing.empty() && partial.empty();
 }
 

@@ -238,7 +238,8 @@ class LogPrinter {
     note(silent_.erase(node) > 0 ? node + " is responding again; following its log"
                                  : node + " has joined; following its log too");
   }
-  void note(const std::string& text) { cli_.terminal.note("--- " + text + " ---\n"); }
+  /// Also with --quiet, because a stream has no exit status that could tell of a gap.
+  void note(const std::string& text) { cli_.terminal.err("--- " + text + " ---\n"); }
 
   CliContext& cli_;
   std::set<std::string> silent_;
