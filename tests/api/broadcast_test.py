@@ -168,8 +168,10 @@ class Broadcast(ClusterCase):
         self.assertEqual(told, [f"{node.id} ok" for node in self.nodes])
         told = self.first.call("relay/ask_all", {"selector": "role:worker", "method": "boom"})
         self.assertEqual(told, [f"{node.id} method_failed: it broke" for node in self.workers])
-        for selector, target, node in ("role:worker", self.workers[0].id, self.workers[0]), ("", "local", self.first):
+        for selector, target, node in ("role:worker", self.workers[0].id, self.workers[0]), ("none", "local", self.first):
             self.assertEqual(self.first.call("relay/ask_all", {"selector": selector, "target": target}), [f"{node.id} ok"])
+        for unclear in "", "tag:", "!nobody":
+            self.assertEqual(self.first.rpc("relay/ask_all", {"selector": unclear}).code, "invalid_params", unclear)
         nobody = self.first.rpc("relay/ask_all", {"selector": "tag:no=such"})
         self.assertEqual(nobody.code, "node_not_found")
 

@@ -364,11 +364,15 @@ class Calls(unittest.TestCase):
     def test_a_broadcast_calls_only_nodes_that_match_all_selectors(self):
         first, other = self.first.id, self.other.id
         for selector in (other, other + "*", "!" + first, "worker", "role:worker"):
-            for select in ({"nodes": ["*"]}, {"role": ["worker", "coordinator"]}, {"among": [first, other]}, {}, None):
+            for select in ({"nodes": ["*"]}, {"role": ["worker", "coordinator"]}, {"among": [first, other]}):
                 self.assertEqual(self.first.call("snake/both", {"selector": selector, "options": {"select": select}}), [other])
             for more in ({"options": {"select": {"nodes": [first]}}}, {"options": {"select": {"among": [first]}}},
                          {"options": {"target_role": "coordinator"}}, {"options": {}, "node": first}):
                 self.assertEqual(self.first.rpc("snake/both", {"selector": selector, **more}).code, "node_not_found", more)
+        for select in {}, None, {"nodes": ["!nobody"]}:
+            answer = self.first.rpc("snake/both", {"selector": other, "options": {"select": select}})
+            self.assertEqual(answer.code, "invalid_params")
+        self.assertIn("the selector is empty", str(self.first.rpc("snake/both", {"selector": "", "options": {}}).json))
         untagged = {"selector": "tag:disk=ssd", "options": {"select": {"nodes": ["*"]}}}
         self.assertEqual(self.first.rpc("snake/both", untagged).code, "node_not_found")
 

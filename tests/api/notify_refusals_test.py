@@ -25,7 +25,7 @@ class Refusals(NotifyCase):
         until(lambda: not self.listed()["waiting"], self.listed)
         self.assertEqual(len(ops.attempts), 3)
         self.assertRegex(self.cli("notify", "ls"), "(?s)last answer: queued.*413.*too long")
-        self.assertRegex(self.cli("notify", "test", "ops"), "warning: a substitute .*413")
+        self.assertRegex(self.cli("notify", "test", "ops"), "note: a substitute .*413")
         self.assertNotIn("receiver ops", self.problems())
 
     def test_a_wrong_token_loses_nothing_and_only_admins_see_the_answer(self) -> None:

@@ -37,9 +37,10 @@ class Run : public BaseService {
   }
   SERVICE_METHOD(explain, (target = ""), public = true, role = "viewer");
   Task<Value> explain(std::string target) { co_return co_await proxy["relay"].on(target)["who"].explain(); }
-  SERVICE_METHOD(ask_all, (selector = "", method = "who", params = {}, target = ""), public = true, role = "viewer");
+  SERVICE_METHOD(ask_all, (selector = "none", method = "who", params = {}, target = ""), public = true, role = "viewer");
   Task<std::vector<std::string>> ask_all(std::string selector, std::string method, Value params, std::string target) {
-    const auto answers = co_await proxy["relay"].on(target).all(selector)[method](params);
+    const auto relays = proxy["relay"].on(target);
+    const auto answers = co_await (selector == "none" ? relays.all() : relays.all(selector))[method](params);
     std::vector<std::string> told;
     for (const NodeAnswer& one : answers)
       told.push_back(one.node_id + ' ' + one.outcome + (one.error ? ": " + one.error->message() : ""));

@@ -91,10 +91,16 @@ class Selectors(Machines):
             hosts.write_bytes(content)
             for mark in "@", "!@":
                 self.assertEqual((self.stop("--yes", "--node", f"{mark}{hosts}").code, self.stopped()), (2, []), content)
-        for text in "", "\ufeff\r, ", "@missing":
-            self.assertNotEqual(self.stop("--yes", "--node", text).code, 0, text)
-            self.assertEqual(self.stopped(), [], text)
-            self.assertEqual(self.ctl.get("/cluster/nodes?node=" + urllib.parse.quote(text)).json["nodes"], [], text)
+        for text in "", "\ufeff\r, ", ",!web-1", "!", "@missing":
+            self.assertEqual((self.stop("--yes", "--node", text).code, self.stopped()), (2, []), text)
+            self.assertFalse(self.ctl.get("/cluster/nodes?node=" + urllib.parse.quote(text)).json.get("nodes"), text)
+
+    def test_an_empty_selector_is_refused_by_every_command(self):
+        for option in "--node", "--label", "--tag", "--where", "--service", "--role", "--status":
+            self.assertEqual((self.stop("--yes", option, "").code, self.stopped()), (2, []), option)
+            for words in ("nodes",), ("broadcast", "system.ping"), ("service", "reload", "system"):
+                self.assertEqual(self.cli(*words, option, "").code, 2, (words, option))
+        self.assertEqual(self.cli("call", "system.ping", "--target", "").code, 2)
 
     def test_an_ambiguous_range_is_refused(self):
         done = self.stop("--node", "!web-[1-25]")
@@ -103,22 +109,28 @@ class Selectors(Machines):
         self.assertEqual(self.ctl.get("/cluster/nodes?node=web-%5B1-25%5D").status, 400)
 
     def test_what_matches_nothing_is_named_even_with_quiet(self):
-        done = self.stop("-q", "--node", "web-[1:3],db-*,!wbe-2", "--tag", "!zone=b")
+        done = self.stop("-q", "--node", "web-[1:3],db-*")
         self.assertEqual((done.code, self.stopped()), (0, ["web-1", "web-2"]), done)
         self.assertEqual(done.err.splitlines(), [
-            "warning: --node 'web-[1:3]': no node matches web-3",
-            "warning: --node 'db-*' matches no node",
-            "warning: --node '!wbe-2' matches no node, so it excludes nothing; did you mean web-2 or web-1?",
-            "warning: --tag '!zone=b' matches no node, so it excludes nothing"])
+            "note: --node 'web-[1:3]': no node matches web-3", "note: --node 'db-*' matches no node"])
 
-    def test_a_mistyped_exclusion_is_a_question_on_a_terminal(self):
-        for more, answer, stopped in ((), "n\n", []), ((), "y\n", ["web-1"]), (("--yes",), "", ["web-1"]):
-            self.actions.write_text("")
-            screen = Screen(self.folders, "unit", "stop", "nginx", "--node", "web-1,!wbe-2", *more, env=self.env)
-            self.addCleanup(screen.close)
-            screen.wait_for(r"wbe-2.*Continue\?" if answer else "wbe-2")
-            screen.type(answer)
-            self.assertEqual((screen.end() == 0, self.stopped()), (bool(stopped), stopped), screen.text)
+    def test_an_exclusion_that_excludes_nothing_is_refused(self):
+        mark = self.folders.path / "mark"
+        for selector in ("--node", "web-*,!wbe-2"), ("--tag", "!zone=b"), ("--label", "!env=prod"):
+            self.assertEqual((self.stop("--yes", *selector).code, self.stopped()), (2, []), selector)
+            for words in (("run", "--yes", *selector, "--", "touch", str(mark)), ("broadcast", "system.ping", *selector),
+                          ("cp", "--yes", *selector, __file__, f":{mark}"), ("service", "reload", "system", *selector),
+                          ("nodes", *selector), ("logs", *selector), ("reboot", "--dry-run", *selector)):
+                done = self.cli(*words)
+                self.assertEqual((done.code, mark.exists()), (2, False), done)
+                self.assertIn("would exclude nothing", done.err)
+        self.assertIn("did you mean '!web-2'?", self.stop("--node", "!wbe-2").err)
+
+    def test_an_older_node_is_not_sent_an_exclusion_that_excludes_nothing(self):
+        rows = [{"node_id": "ctl", "self": True, "status": "alive", "metadata": {"protocol_level": 17}}]
+        with StubNode(lambda *_: (200, {"nodes": rows})) as older:
+            self.assertEqual(self.cli("broadcast", "system.ping", "--node", "!clt", "--coord", older.at).code, 2)
+            self.assertEqual([path for verb, path, _ in older.seen if verb == "POST" and path != "/auth/token"], [])
 
     def test_a_dry_run_prints_the_batches_and_changes_nothing(self):
         done = self.stop("--dry-run", "--batch", "75%")
@@ -172,9 +184,22 @@ class MachinesThatAreOff(Machines):
         done = self.stop("--dry-run", "--batch", "50%")
         self.assertEqual(done.lines[:3], ["batch 1  ctl", "batch 2  web-1", "off      a-dead, b-left"])
 
-    def test_broadcast_names_a_node_that_left_and_keeps_its_exit_status(self):
+    def test_a_broadcast_that_leaves_one_out_is_not_complete(self):
         done = self.cli("broadcast", "system.ping", "-q", "--node", "!a-dead")
-        self.assertEqual((done.code, done.err), (0, "not included: b-left: left the cluster\n"), done)
+        self.assertEqual((done.code, done.err), (7, "not included: b-left: left the cluster\n"), done)
+        for options, code in ((("--node", "!b-left"), 7), (("--node", "b-*"), 7), (("--status", "alive"), 0),
+                              (("--first", "1"), 0), (("--min-ok", "1"), 0), (("--node", "*", "--quorum", "2"), 0)):
+            self.assertEqual(self.cli("broadcast", "system.ping", *options).code, code, options)
+        for select, is_complete in ({"nodes": "!a-dead"}, False), ({"status": "alive"}, True):
+            answer = self.ctl.post("/admin/broadcast", {"method": "system/ping", "select": select})
+            self.assertIs(answer.json["complete"], is_complete, answer)
+
+    def test_a_confirmed_broadcast_does_not_forget_one_that_has_left(self):
+        screen = Screen(self.folders, "broadcast", "system.execute_command", "command=true", "--node", "!a-dead", env=self.env)
+        self.addCleanup(screen.close)
+        screen.wait_for(r"Continue\?")
+        screen.type("y\n")
+        self.assertEqual(screen.end(), 7, screen.text)
 
 
 if __name__ == "__main__":

@@ -46,7 +46,7 @@ class Where(Fleet):
                              [(name, "local.rack") for name in self.ids])
         done = self.cli("run", "-q", "--role", "worker", "--where", LACKED, "--", "true")
         self.assertEqual(done.code, 8, done)
-        self.assertIn(f"warning: --where leaves out {', '.join(self.ids)} (local.rack", done.err)
+        self.assertIn(f"note: --where leaves out {', '.join(self.ids)} (local.rack", done.err)
 
     def test_a_misleading_condition_is_reported_to_every_client(self):
         where, node = "kernel!=none", self.workers[0]
@@ -77,7 +77,7 @@ class Where(Fleet):
             self.assertEqual([row["node_id"] for row in first["lacking"]], self.ids)
 
     def test_every_command_with_selectors_accepts_conditions(self):
-        where = "--where", "kernel=*", "--label", "!env", "--tag", "zone=a"
+        where = "--where", "kernel=*", "--tag", "zone=a"
         chosen, other = (worker.id for worker in self.workers)
         (self.folders.path / "file").write_text("text")
         for words in (("unit", "restart", "cron", "--dry-run"), ("reboot", "--dry-run"), ("explain", "system.ping"),

@@ -85,6 +85,13 @@ class SimpleLocalProxy(_Names):
         return ServiceMethodProxy(self._node, (service,), self._wishes, self._call)
 
 
+class _NoSelector(str):
+    """The default of `all`, which an empty string must not be mistaken for."""
+
+
+_EVERY_NODE = _NoSelector()
+
+
 class ServiceMethodProxy(_Names):
     def __getattr__(self, name: str) -> MethodCaller:
         return self[_public(name)]
@@ -92,19 +99,21 @@ class ServiceMethodProxy(_Names):
     def __getitem__(self, name: str) -> MethodCaller:
         return MethodCaller(self._node, (*self._names, name), self._wishes, self._call)
 
-    def all(self, selector: str = "", **options: Any) -> ServiceMethodProxy:
+    def all(self, selector: str = _EVERY_NODE, **options: Any) -> ServiceMethodProxy:
         """Selects every live node that runs the service, or those that match `web-*`, `role:worker`, `tag:disk=ssd`.
 
         The options are those of a broadcast over HTTP: `first=1`, `quorum="majority"`, `batch="25%"`, ...
         With `select={...}`, a node must match that and the selector.
         """
-        if not isinstance(selector, (str, type(None))):  # an empty list must not select all nodes
+        if not isinstance(selector, str):  # None or an empty list must not select all nodes
             raise TypeError(f'all(): the selector must be a string such as "web-*", not {type(selector).__name__}')
+        if selector is not _EVERY_NODE and not selector.strip():
+            raise ValueError("all(): the selector is empty; give it a value, or leave it out to select all nodes")
         earlier = self._wishes.get("options", {})
         if "select" in earlier and "select" in options:
             raise TypeError("all(): select was already given; put all conditions into one")
         wishes = {**self._wishes, "options": {**earlier, **options}}
-        return self._with(**(_with_target(wishes, selector) if selector else wishes))
+        return self._with(**(wishes if selector is _EVERY_NODE else _with_target(wishes, selector)))
 
 
 class MethodCaller(ServiceMethodProxy):

@@ -1,5 +1,8 @@
 // GET /cluster/facts, GET /cluster/facts/keys, POST /cluster/facts/refresh.
+#include <utility>
+
 #include "facts/facts.hpp"
+#include "fleet/completion.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/node_filter.hpp"
 
@@ -73,7 +76,15 @@ void refresh_facts(Facts& facts, ApiContext& api, const Request& request, HttpEx
     return respond_error(api, request, exchange, empty.error());
   Result<std::vector<std::string>> ids = selected_machines(api, *query);
   if (!ids) return respond_error(api, request, exchange, ids.error());
-  facts.refresh(*std::move(ids), responder(api, request, exchange));
+  facts.refresh(*std::move(ids),
+                [completion = Completion(api.node.known_nodes()),
+                 respond = responder(api, request, exchange)](Result<Value> response) mutable {
+                  if (!response) return respond(response);
+                  for (const Value& row : std::as_const(*response)["nodes"].as_array())
+                    completion.add(row["node_id"].as_string(), row["outcome"].as_string());
+                  completion.report_in(*response);
+                  respond(response);
+                });
 }
 
 }  // namespace

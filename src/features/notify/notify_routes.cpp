@@ -1,6 +1,7 @@
 // Notifier: the routes of /notify. Neither their responses nor the audit log get a URL.
 #include <algorithm>
 
+#include "bridge/selector_checks.hpp"
 #include "feature/job_spec.hpp"
 #include "fleet/table_preview.hpp"
 #include "model/protocol_level.hpp"
@@ -89,6 +90,12 @@ std::vector<Rule> Notifier::mute_rules(const Caller& user) const {
 
 Result<void> Notifier::admit_mute(MuteRequest& asked, ChangeCall& call) const {
   const CallerPtr& user = call.request.caller;
+  if (auto valid = check_nodes_and_labels(read_body(call.api, call.request).value_or(Value())); !valid)
+    return valid;
+  const auto is_renewed = [&](const NotifyMute& old) { return old.selection == asked.selection; };
+  if (std::ranges::none_of(table_.snapshot().mutes, is_renewed))
+    if (auto valid = check_id_exclusions(asked.selection.nodes, call.api.node.known_nodes()); !valid)
+      return valid;
   if (user->role == Role::admin) return {};
   std::vector<RuleMachine> selected = machines();
   std::erase_if(selected, [&](const RuleMachine& machine) { return !asked.selection.selects(machine); });

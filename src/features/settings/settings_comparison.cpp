@@ -67,8 +67,9 @@ void compare_settings(NodeContext& node, const std::function<void(NodeDone)>& re
   const Responder respond = responder(api, request, exchange);
   const Result<Value> body = read_body(api, request);
   if (!body) return respond(body);
-  for (const auto& valid : {check_known_members(*body, std::array<std::string_view, 1>{"select"}),
-                            node.leadership.check_may_order()})
+  for (const auto& valid :
+       {check_known_members(*body, std::array<std::string_view, 1>{"select"}),
+        node.leadership.check_may_order(), check_select_of_question(*body, node.view.known_nodes())})
     if (!valid) return respond(fail(valid.error()));
   auto nodes = selected_node_ids((*body)["select"], node.view.known_nodes());
   if (!nodes) return respond(fail(nodes.error()));

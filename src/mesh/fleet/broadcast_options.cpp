@@ -10,6 +10,7 @@
 #include <p2p/detail/nearest.hpp>
 
 #include "bridge/node_names.hpp"
+#include "bridge/selector_checks.hpp"
 
 namespace p2p {
 namespace {
@@ -242,6 +243,14 @@ Result<BroadcastOptions> BroadcastOptions::read(Value body) {
     return fail(Errc::invalid_params,
                 "the broadcast options first and quorum cannot be combined; use only one of them");
   if (auto valid = check_targets(options.select, lists_nodes); !valid) return fail(std::move(valid.error()));
+  return options;
+}
+
+Result<BroadcastOptions> read_broadcast_request(Value body, const NodeRows& rows) {
+  if (auto valid = check_select_member(body); !valid) return fail(std::move(valid.error()));
+  Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
+  if (!options) return options;
+  if (auto valid = check_exclusions(options->select, rows); !valid) return fail(std::move(valid.error()));
   return options;
 }
 

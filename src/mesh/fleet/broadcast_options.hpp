@@ -11,6 +11,7 @@
 #include "base/result.hpp"
 #include "bridge/node_selector.hpp"
 #include "fleet/fan_out.hpp"
+#include "model/node_row.hpp"
 
 namespace p2p {
 
@@ -30,8 +31,11 @@ struct BroadcastOptions : FanOutRules {
   [[nodiscard]] static Result<BroadcastOptions> read(Value body);
 };
 
+/// BroadcastOptions::read with the checks of selector_checks.hpp, for the request of a user or a service.
+[[nodiscard]] Result<BroadcastOptions> read_broadcast_request(Value body, const NodeRows& rows);
+
 /// Parses and checks the member `select` of a request that acts on machines, with the errors of BroadcastOptions::read.
-/// Null selects all.
+/// Null selects all. It also reads what is stored, so a new request needs selector_checks.hpp too.
 [[nodiscard]] Result<NodeSelector> read_targets(Value select);
 /// The same for a filter, which must be an object, and whose list of nodes may be empty.
 [[nodiscard]] Result<NodeSelector> read_selector(Value select);

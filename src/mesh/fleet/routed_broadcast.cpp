@@ -5,16 +5,20 @@
 #include <p2p/broadcast.hpp>
 
 #include "bridge/deployed_services.hpp"
+#include "bridge/selector_checks.hpp"
 
 namespace p2p {
 namespace {
 
 /// Limits `select` to the nodes that also match `text`, which is the selector of a broadcast or the target of a call.
 Result<void> narrow_selection(NodeSelector& select, std::string text, const NodeRows& rows) {
-  if (text.empty() || text == "auto") return {};
+  if (text == "auto") return {};
   if (text.contains('=') && !text.starts_with("tag:")) text.insert(0, "tag:");
-  const Result<NodeSelector> read = read_selector(detail::selection({}, text));
+  const Value terms = detail::selection({}, text);
+  if (auto valid = check_select_member(Value{{"select", terms}}); !valid) return valid;
+  const Result<NodeSelector> read = read_selector(terms);
   if (!read) return fail(read.error());
+  if (auto valid = check_exclusions(*read, rows); !valid) return valid;
   const NodeSelector other = read->resolved(rows);
   std::set<std::string, std::less<>> among;
   for (const NodeRow& row : rows) {
@@ -31,8 +35,9 @@ Result<BroadcastOptions> read_options_of_service(Value body, const NodeRows& row
   constexpr std::size_t max_selectors = 16;
   const Value within = std::as_const(body)["within"];
   std::erase_if(body.make_object(), [](const Member& member) { return member.first == "within"; });
-  Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
+  Result<BroadcastOptions> options = read_broadcast_request(std::move(body), rows);
   if (!options || within.is_null()) return options;
+  if (auto valid = check_selector_value("within", within); !valid) return fail(valid.error());
   const Result<std::vector<std::string>> selectors = read_selector_values("within", within);
   if (!selectors) return fail(selectors.error());
   if (selectors->size() > max_selectors)

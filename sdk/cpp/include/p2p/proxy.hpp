@@ -257,11 +257,17 @@ class P2P_API ServiceMethodProxy {
     there.selector_ = selector;
     return there;
   }
-  /// The same service on all nodes that match `selector`; without one, on all that run it (broadcast.hpp).
-  /// After `on`, a node must match both selectors.
-  [[nodiscard]] ServiceBroadcast all(std::string_view selector = {}) const {
-    ServiceBroadcast nodes(*caller_, service_, selector, options());
+  /// The same service on all nodes that run it (broadcast.hpp). After `on`, a node must match that selector too.
+  [[nodiscard]] ServiceBroadcast all() const {
+    ServiceBroadcast nodes(*caller_, service_, {}, options());
     if (!selector_.empty()) nodes.wishes_.set("within", selector_);
+    return nodes;
+  }
+  /// The same on all nodes that match `selector`. The call fails with invalid_params if it is empty.
+  [[nodiscard]] ServiceBroadcast all(std::string_view selector) const {
+    ServiceBroadcast nodes = all();
+    nodes.wishes_.set("select",
+                      selector.empty() ? Value{{"nodes", selector}} : detail::selection({}, selector));
     return nodes;
   }
   [[nodiscard]] MethodCaller operator[](std::string_view method) const& {

@@ -7,14 +7,24 @@
 
 #include "base/text/percent_encoding.hpp"
 #include "base/time/units.hpp"
+#include "bridge/selector_checks.hpp"
 
 namespace p2p {
 namespace {
 
+bool is_selector_parameter(std::string_view name) {
+  static constexpr std::string_view selectors[] = {"node",  "role",    "tag",   "label",
+                                                   "where", "service", "status"};
+  return std::ranges::find(selectors, name) != std::ranges::end(selectors);
+}
+
 bool may_repeat(std::string_view name) {
-  static constexpr std::string_view filters[] = {"node",    "role",   "tag",    "label", "where",
-                                                 "service", "status", "logger", "unit"};
-  return std::ranges::find(filters, name) != std::ranges::end(filters);
+  return is_selector_parameter(name) || name == "logger" || name == "unit";
+}
+
+Result<void> check_selector_parameter(const std::string& name, const std::string& value) {
+  if (name == "node") return check_selector_list(name, value);
+  return is_selector_parameter(name) ? check_selector_value(name, Value(value)) : Result<void>();
 }
 
 Error unknown(const std::string& name, std::span<const std::string_view> known) {
@@ -39,6 +49,7 @@ Result<Query> Query::parse(std::string_view text, std::span<const std::string_vi
     bool found = false;
     for (const std::string_view word : known) found = found || word == *name;
     if (!found) return fail(unknown(*name, known));
+    if (auto valid = check_selector_parameter(*name, *value); !valid) return fail(valid.error());
     auto& values = query.values_[*name];
     if (!values.empty() && !may_repeat(*name))
       return fail(Errc::invalid_request, "query parameter " + *name + " appears twice");

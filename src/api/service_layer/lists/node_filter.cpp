@@ -8,12 +8,10 @@
 namespace p2p {
 namespace {
 
-/// A list without any name selects no node, not all.
 std::vector<std::string> node_names_in(const Query& query) {
   std::vector<std::string> names;
   for (const std::string& value : query.all("node"))
     for (std::string& name : split_node_names(value)) names.push_back(std::move(name));
-  if (names.empty() && !query.all("node").empty()) names.emplace_back();
   return names;
 }
 

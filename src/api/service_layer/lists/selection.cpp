@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "bridge/selector_checks.hpp"
 #include "fleet/broadcast.hpp"
 #include "fleet/broadcast_options.hpp"
 
@@ -68,6 +69,12 @@ void resolve_selection(const ApiSettings& settings, NodeView& node, const Caller
                      select.set("among", Array(match->ids.begin(), match->ids.end()));
                      done(ResolvedSelection{std::move(select), *std::move(match)});
                    });
+}
+
+Result<void> check_select_of_question(const Value& body, const NodeRows& rows) {
+  if (body["select"] == Value::object()) return {};
+  if (auto valid = check_select_member(body); !valid) return valid;
+  return check_exclusions(exclusions_of(body["select"]), rows);
 }
 
 Result<std::vector<std::string>> selected_node_ids(const Value& select, const NodeRows& rows) {

@@ -23,6 +23,10 @@ struct ResolvedSelection {
 void resolve_selection(const ApiSettings& settings, NodeView& node, const Caller& by, Value select,
                        std::move_only_function<void(Result<ResolvedSelection>)> done);
 
+/// The checks of selector_checks.hpp, for the body of a request that only reads. `"select": {}` counts as absent, because that is
+/// how the command line of 1.5.0 asks about all machines.
+[[nodiscard]] Result<void> check_select_of_question(const Value& body, const NodeRows& rows);
+
 /// The ids that `select` chooses among the rows of GET /cluster/nodes, including nodes that have left; node_not_found if there
 /// are none. `where` must have been resolved.
 [[nodiscard]] Result<std::vector<std::string>> selected_node_ids(const Value& select, const NodeRows& rows);

@@ -5,9 +5,11 @@
 #include <string>
 #include <utility>
 
+#include "bridge/selector_checks.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/node_filter.hpp"
 #include "service_layer/lists/selection.hpp"
+#include "service_layer/node_view.hpp"
 
 namespace p2p {
 namespace {
@@ -33,6 +35,22 @@ void resolve_where_in_query(const RouteHandler& handler, ApiContext& api, const 
                    });
 }
 
+void check_exclusions_in_query(const RouteHandler& handler, ApiContext& api, const Request& request,
+                               HttpExchange& exchange) {
+  if (!request.http.query.contains('!') && !request.http.query.contains("%21"))
+    return handler(api, request, exchange);
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  const Result<NodeFilter> filter = NodeFilter::read(*query, {});
+  if (!filter) return respond_error(api, request, exchange, filter.error());
+  NodeSelector select = filter->selector();
+  // The audit log also knows the names of retired machines.
+  if (request.route->pattern.starts_with("/cluster/audit")) select.nodes.clear();
+  if (auto valid = check_exclusions(select, api.node.known_nodes()); !valid)
+    return respond_error(api, request, exchange, valid.error());
+  handler(api, request, exchange);
+}
+
 }  // namespace
 
 std::vector<Route> with_selectors(std::vector<Route> routes) {
@@ -40,9 +58,11 @@ std::vector<Route> with_selectors(std::vector<Route> routes) {
     const auto has = [&](std::string_view name) { return std::ranges::count(route.query, name) > 0; };
     if (!has("tag")) continue;
     if (!has("label")) route.query.emplace_back("label");
-    if (has("where")) continue;
-    route.query.emplace_back("where");
-    route.handler = std::bind_front(&resolve_where_in_query, std::move(route.handler));
+    if (!has("where")) {
+      route.query.emplace_back("where");
+      route.handler = std::bind_front(&resolve_where_in_query, std::move(route.handler));
+    }
+    route.handler = std::bind_front(&check_exclusions_in_query, std::move(route.handler));
   }
   return routes;
 }
@@ -51,6 +71,8 @@ void resolve_where_in(ApiContext& api, const Request& request, HttpExchange& exc
                       BodyHandler handler) {
   Value select = std::as_const(body)["select"];
   if (std::as_const(select)["where"].is_null()) return handler(api, request, exchange, std::move(body));
+  if (auto valid = check_select_member(body); !valid)
+    return respond_error(api, request, exchange, valid.error());
   resolve_selection(
       api.settings, api.node, *request.caller, std::move(select),
       [&api, &exchange, body = std::move(body), handler = std::move(handler),

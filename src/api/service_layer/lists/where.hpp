@@ -15,7 +15,7 @@
 namespace p2p {
 
 /// Gives each route that has the query parameter `tag` the parameters `label` and `where` too. A route that already has
-/// `where` evaluates it itself.
+/// `where` evaluates it itself. All of them refuse an exclusion that matches no machine.
 [[nodiscard]] std::vector<Route> with_selectors(std::vector<Route> routes);
 
 /// For a route whose body has the member `select`. `handler` gets a body in which `select.among` replaces `select.where`.

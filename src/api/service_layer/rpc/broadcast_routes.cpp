@@ -2,8 +2,8 @@
 #include <p2p/convert.hpp>
 
 #include "audit/reserve_use.hpp"
+#include "fleet/completion.hpp"
 #include "model/rights.hpp"
-#include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/lists/where.hpp"
 #include "service_layer/rpc/broadcasts.hpp"
 
@@ -18,6 +18,10 @@ Value plan(ApiContext& api, const NodeRows& rows, const ChosenNodes& nodes, cons
   Value document{{"broadcast_id", nullptr}, {"dry_run", true},      {"results", std::move(results)},
                  {"success_count", 0},      {"total_count", total}, {"self_excluded", nodes.self_excluded}};
   if (!nodes.left.empty()) document.set("left", to_value(nodes.left));
+  Completion completion(rows);
+  for (const std::string& id : nodes.left) completion.add(id, "dead");
+  for (const FanOutRow& row : nodes.off) completion.add(row.node, row.outcome);
+  completion.report_away_in(document);
   return document;
 }
 
@@ -38,10 +42,10 @@ Result<CallerPtr> admit_broadcast(const ApiContext& api, const CallerPtr& caller
 }
 
 Result<Value> preview_broadcast(ApiContext& api, const Request& request, Value body) {
-  const Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
+  const NodeRows nodes = api.node.cluster_nodes().nodes;
+  const Result<BroadcastOptions> options = read_broadcast_request(std::move(body), nodes);
   const Result<MethodPath> path = options ? MethodPath::parse(options->method) : fail(options.error());
   if (!path) return fail(path.error());
-  const NodeRows nodes = api.node.cluster_nodes().nodes;
   const ChosenNodes chosen = choose_nodes(*options, nodes, request.trace);
   const Result<CallerPtr> by = admit_broadcast(api, request.caller, *path, options->params, chosen.ids);
   if (!by) return fail(by.error());
@@ -50,23 +54,18 @@ Result<Value> preview_broadcast(ApiContext& api, const Request& request, Value b
 
 void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exchange, Value body) {
   const auto refuse = [&](const Error& error) { respond_error(api, request, exchange, error); };
-  std::string warning = empty_selection_warning(body);
-  Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
+  const NodeRows nodes = api.node.cluster_nodes().nodes;
+  Result<BroadcastOptions> options = read_broadcast_request(std::move(body), nodes);
   if (!options) return refuse(options.error());
   const std::string method = options->method;
   const Result<MethodPath> path = MethodPath::parse(method);
   if (!path) return refuse(path.error());
-  const NodeRows nodes = api.node.cluster_nodes().nodes;
   ChosenNodes chosen = choose_nodes(*options, nodes, request.trace);
   const Result<CallerPtr> by = admit_broadcast(api, request.caller, *path, options->params, chosen.ids);
   if (!by) return refuse(by.error());
   Request admitted = request;
   admitted.caller = *by;
-  if (options->dry_run) {
-    Value planned = plan(api, nodes, chosen, *path);
-    add_selection_warning(warning, planned);
-    return respond_json(api, request, exchange, planned);
-  }
+  if (options->dry_run) return respond_json(api, request, exchange, plan(api, nodes, chosen, *path));
   if (!can_record(api.node.audit(), admitted.caller))
     return refuse(api.node.audit().cannot_record("the command was not run"));
   if (api.broadcasts->full())
@@ -78,7 +77,7 @@ void start_broadcast(ApiContext& api, const Request& request, HttpExchange& exch
       make_audit_event(admitted, "broadcast", path->text() + '@' + std::to_string(chosen.ids.size()));
   event.outcome = "started";
   api.node.audit().record(event);  // not waited for: each node records its call itself
-  api.broadcasts->run(admitted, exchange, *std::move(options), std::move(chosen), std::move(warning));
+  api.broadcasts->run(admitted, exchange, *std::move(options), std::move(chosen), nodes);
 }
 
 namespace {
@@ -121,7 +120,7 @@ std::vector<Route> broadcast_routes() {
       {.verb = "POST", .pattern = "/admin/broadcast", .handler = &broadcast, .policy = policy,
        .accepts_idempotency_key = true,
        .doc = {.id = "broadcast", .tag = "Administration", .summary = "Call a method on many nodes",
-               .description = "The HTTP status is 200 even if calls fail; check the outcome of each node.",
+               .description = "The HTTP status is 200 even if calls fail; check the member `complete`.",
                .body = "BroadcastRequest",
                .example = R"({"method": "system/ping", "select": {"nodes": ["*"]}})", .response = "Broadcast",
                .streams = true,

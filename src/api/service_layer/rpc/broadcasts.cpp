@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 #include <p2p/convert.hpp>
 
+#include "fleet/completion.hpp"
 #include "model/rights.hpp"
 #include "service_layer/http/gzip.hpp"
-#include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/problem.hpp"
 #include "service_layer/rpc/hidden_exception.hpp"
 
@@ -24,24 +24,34 @@ FanOutRow too_large(FanOutRow row, const char* what) {
   return row;
 }
 
+/// 0 if the broadcast asks for all nodes.
+std::size_t successes_asked_for(const BroadcastOptions& options, std::size_t nodes) {
+  return options.quorum ? options.quorum->resolve(nodes, 1) : options.first.value_or(0);
+}
+
 }  // namespace
 
 /// One broadcast: its rows as JSON text, and the client that waits for them.
 class Broadcasts::Run final : private BroadcastListener, private HttpExchangeListener {
  public:
-  Run(Broadcasts& all, std::string id_in, const Request& request, HttpExchange& exchange)
+  Run(Broadcasts& all, std::string id_in, const Request& request, HttpExchange& exchange,
+      Completion completion)
       : id(std::move(id_in)),
         owner_(all),
         exchange_(&exchange),
         request_(copy_request(request)),
-        format_(negotiate_format(request.headers.accept)) {}
+        format_(negotiate_format(request.headers.accept)),
+        completion_(std::move(completion)) {}
   ~Run() {
     executor().cancel(keepalive_timer_);
     if (broadcast_ != nullptr) broadcast_->detach_listener();
   }
 
-  void start(BroadcastOptions options, ChosenNodes nodes, std::string warning) {
-    warning_ = std::move(warning);
+  void start(BroadcastOptions options, ChosenNodes nodes) {
+    for (const std::string& node : nodes.left) completion_.add(node, "dead");
+    // A roaming machine that is away never counts towards max_failures.
+    if (!std::exchange(options.skip_off, true))
+      std::erase_if(nodes.off, [this](const FanOutRow& row) { return !completion_.is_roaming(row.node); });
     self_excluded_ = nodes.self_excluded;
     left_ = to_value(nodes.left);
     target_domain_ = options.target_domain;
@@ -100,7 +110,8 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     summary.set("self_excluded", self_excluded_);
     if (left_.size() > 0) summary.set("left", left_);
     if (const auto& match = (**request_).fact_match) match->report_in(summary);
-    add_selection_warning(warning_, summary);
+    completion_.report_in(summary);
+    if (!broadcast_->is_over()) summary.set("complete", false);
     summary.set("target_domain", target_domain_);
     summary.set("running", !broadcast_->is_over());
     summary.set("trace_id", trace_text((**request_).trace));
@@ -133,6 +144,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
       outcome = without.outcome;
       text = json::dump(without.take_value());
     }
+    completion_.add(broadcast_->nodes()[row.index], outcome);
     ++owner_.counts_by_outcome_[std::string(outcome)];
     bytes_ += text.size();
     if (format_ != ResponseFormat::json) send("row", text, false);
@@ -174,7 +186,6 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     for (const std::string& node : broadcast_->nodes()) ids.push_back(node);
     Value start{{"broadcast_id", id}, {"total_count", broadcast_->nodes().size()}, {"nodes", ids}};
     if (const auto& match = (**request_).fact_match) match->report_in(start);
-    add_selection_warning(warning_, start);
     send("start", json::dump(start), true);
     schedule_keepalive();
   }
@@ -219,13 +230,14 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   HttpExchange* exchange_;  // null once the response was sent
   std::shared_ptr<RequestCopy> request_;
   const ResponseFormat format_;
+  Completion completion_;
   std::shared_ptr<Broadcast> broadcast_;
   std::vector<std::string> rows_;  // by index of the node; empty: not received yet
   std::size_t bytes_ = 0;
   Executor::TimerId keepalive_timer_ = 0;
   bool self_excluded_ = false;
   Value left_, target_domain_;
-  std::string method_, warning_;
+  std::string method_;
 };
 
 Broadcasts::Broadcasts(ApiContext& api)
@@ -237,14 +249,15 @@ Broadcasts::Broadcasts(ApiContext& api)
 Broadcasts::~Broadcasts() = default;
 
 void Broadcasts::run(const Request& request, HttpExchange& exchange, BroadcastOptions options,
-                     ChosenNodes nodes, std::string warning) {
+                     ChosenNodes nodes, const NodeRows& rows) {
   forget_old();
   std::string id = "bc-";
   for (std::uint64_t number = ++last_number_; number > 0; number /= digits.size())
     id.insert(id.begin() + 3, digits[number % digits.size()]);
   ++running_;
-  Run& run = *(runs_[id] = std::make_unique<Run>(*this, id, request, exchange));
-  run.start(std::move(options), std::move(nodes), std::move(warning));
+  Completion completion(rows, successes_asked_for(options, nodes.ids.size()));
+  Run& run = *(runs_[id] = std::make_unique<Run>(*this, id, request, exchange, std::move(completion)));
+  run.start(std::move(options), std::move(nodes));
 }
 
 void Broadcasts::on_ended(Run& run) {

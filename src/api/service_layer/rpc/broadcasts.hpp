@@ -37,9 +37,9 @@ class Broadcasts {
   ~Broadcasts();
 
   [[nodiscard]] bool full() const noexcept { return running_ >= max_running; }
-  /// Runs the broadcast and sends the response on `exchange`. `warning`: about its selector; may be empty.
+  /// Runs the broadcast and sends the response on `exchange`. `rows`: those that `nodes` were chosen from.
   void run(const Request& request, HttpExchange& exchange, BroadcastOptions options, ChosenNodes nodes,
-           std::string warning);
+           const NodeRows& rows);
   /// The broadcast's document as JSON text, also while it runs; null when the id is unknown.
   [[nodiscard]] std::shared_ptr<const std::string> find(std::string_view id);
   /// forbidden unless `caller` has the rights with which the broadcast was started, and so may read and cancel it.

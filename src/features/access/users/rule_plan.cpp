@@ -7,6 +7,7 @@
 
 #include "access/access_context.hpp"
 #include "access/users/rule_texts.hpp"
+#include "bridge/selector_checks.hpp"
 #include "feature/job_spec.hpp"
 #include "model/absent_machines.hpp"
 #include "model/value_text.hpp"
@@ -30,7 +31,10 @@ Result<RulePlan> plan_rule(const AccessTable& table, const RuleRequest& request,
   if (user->is_group()) rule->group = user->name;
   rule->created_by = call.request.caller->subject;
   const auto same = std::ranges::find_if(user->rules, [&](const Rule& each) { return each.is_like(*rule); });
-  if (same != user->rules.end()) *rule = *same;
+  if (same != user->rules.end())
+    *rule = *same;
+  else if (auto valid = check_id_exclusions(request.rule.nodes, call.api.node.known_nodes()); !valid)
+    return fail(valid.error());
   const std::optional<WallTime> before = std::exchange(rule->expires, std::nullopt);
   if (request.lifetime) rule->expires = std::chrono::ceil<std::chrono::seconds>(now) + *request.lifetime;
   if (auto fits = rule->check_size(); !fits) return fail(fits.error());  // the expiry counts too

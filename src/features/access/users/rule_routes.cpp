@@ -11,8 +11,10 @@
 #include "access/users/rule_plan.hpp"
 #include "access/users/rule_texts.hpp"
 #include "bridge/node_selector.hpp"
+#include "bridge/selector_checks.hpp"
 #include "feature/service_impact.hpp"
 #include "fleet/broadcast.hpp"
+#include "service_layer/lists/selection.hpp"
 #include "service_layer/lists/where.hpp"
 
 namespace p2p {
@@ -61,6 +63,8 @@ void list_own_rules(ApiContext& api, const Request& request, HttpExchange& excha
 }
 
 Result<void> prepare_rule(const AccessControl* control, const RuleRequest& request, const ChangeCall& call) {
+  if (auto valid = check_nodes_and_labels(read_body(call.api, call.request).value_or(Value())); !valid)
+    return valid;
   const Result<RulePlan> plan = plan_rule(*control->table(), request, call);
   return plan ? Result<void>() : fail(plan.error());
 }
@@ -192,6 +196,8 @@ Result<CanResponse> answer_can(const AccessControl& control, ApiContext& api, co
   const Result<Value> body = read_body(api, request);
   const Result<CanRequest> asked = body ? from_request<CanRequest>(*body) : fail(body.error());
   if (!asked) return fail(asked.error());
+  if (auto valid = check_select_of_question(*body, api.node.known_nodes()); !valid)
+    return fail(valid.error());
   const Result<CallerPtr> user = asked_user(control, api, request, asked->user);
   const Result<WantedAction> act = user ? asked_act(*asked) : fail(user.error());
   const Result<Role> needed = act ? role_for(api, *act) : fail(act.error());

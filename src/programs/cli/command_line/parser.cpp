@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "bridge/node_names.hpp"
+#include "bridge/selector_checks.hpp"
 #include "cli/command_line/aliases.hpp"
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/corrected_line.hpp"
@@ -141,11 +142,9 @@ Result<void> check_choice(std::string_view name, std::string_view choices, const
               Value{{"hint", suggest(value, known, "use one of the listed values")}});
 }
 
-/// `--node web-1,web-2`, as other tools have it. No id of a node has a comma. A list without names is kept as it is: it
-/// must match nothing, not everything.
+/// `--node web-1,web-2`, as other tools have it. No id of a node has a comma.
 void add_names(std::vector<std::string>& names, const std::string& list) {
-  std::vector<std::string> listed = split_node_names(list);
-  if (listed.empty()) listed.push_back(list);
+  const std::vector<std::string> listed = split_node_names(list);
   names.insert(names.end(), listed.begin(), listed.end());
 }
 
@@ -161,6 +160,14 @@ Result<void> add_statuses(std::vector<std::string>& statuses, const Option& opti
       statuses.push_back(word);
   }
   return {};
+}
+
+/// An empty one is usually a shell variable that was not set.
+Result<void> check_selector_option(const std::string& key, const std::string& value) {
+  constexpr std::string_view others[] = {"label", "where", "tag", "service", "target", "from-label"};
+  if (key == "node" || key == "from-node" || key == "status") return check_selector_list("--" + key, value);
+  if (std::ranges::find(others, key) == std::ranges::end(others)) return {};
+  return check_selector_value("--" + key, Value(value));
 }
 
 Result<void> CommandLineParser::collect_values(Invocation& args, const CommandApp& level) const {
@@ -179,6 +186,7 @@ Result<void> CommandLineParser::collect_values(Invocation& args, const CommandAp
     }
     std::vector<std::string> values = option->repeatable ? args.values_of(key) : std::vector<std::string>();
     for (const std::string& value : made->results()) {
+      if (auto checked = check_selector_option(key, value); !checked) return checked;
       if (key == "node" || key == "from-node") {
         add_names(values, value);
       } else if (key == "status") {
@@ -207,7 +215,8 @@ Error CommandLineParser::unknown_option(const CommandApp& at, const std::string&
   const std::string name = word.substr(0, word.find('='));
   std::vector<std::string> known;
   for (const auto& [option, made] : at.options)
-    for (const std::string& each : made->get_lnames()) known.push_back("--" + each);
+    for (const std::string& each : made->get_lnames())
+      if (!option->is_hidden || "--" + each == name) known.push_back("--" + each);
   if (at.command != nullptr && std::ranges::count(known, name) > 0)
     return Error(Errc::invalid_params, name + " is in the wrong place",
                  Value{{"hint", "put " + name + " directly after " + full_name(*at.command)}});
@@ -339,7 +348,7 @@ ParsedCommandLine CommandLineParser::parse(std::vector<std::string> words) {
     if (word.starts_with("--dry-run=") && !args.values_of("dry-run").empty() &&
         !switch_value("dry-run", word.substr(word.find('=') + 1)).value_or(false))
       result.warning =
-          "warning: --dry-run ignores its value, so this is a dry run; omit it to make the change\n";
+          "note: --dry-run ignores its value, so this is a dry run; omit it to make the change\n";
   std::vector<std::string> extras = app_.remaining(true);
   // CLI11 reads what follows `--` as arguments, but lists the dashes as unused. A list of arguments would swallow a
   // later --dry-run, so there they remain an error.

@@ -39,7 +39,7 @@ void warn_of_absent_nodes(CliContext& cli, P2PClient& client, const std::vector<
                           Absent kind) {
   if (std::ranges::none_of(names, names_one_node)) return;
   for (const std::string& text : absent_node_texts(names, readable_node_rows(client), kind))
-    cli.terminal.err("warning: " + escape_control(text) + '\n');
+    cli.terminal.err("note: " + escape_control(text) + '\n');
 }
 
 std::string shown_outcome(const Value& row) {

@@ -9,8 +9,7 @@
 #include "base/log/log.hpp"
 #include "base/text/lower_case.hpp"
 #include "bridge/name_ranges.hpp"
-#include "cli/command_line/confirmation.hpp"
-#include "cli/command_line/suggestions.hpp"
+#include "bridge/selector_checks.hpp"
 #include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/output/cells.hpp"
@@ -62,21 +61,16 @@ Result<void> check_older_node(const NodeSelector& select, const NodeRows& rows, 
 
 bool is_exclusion(const NodeSelector::Unmatched& entry) { return entry.term.starts_with('!'); }
 
-std::string unmatched_warning(const NodeSelector::Unmatched& entry, const NodeRows& rows) {
-  std::string text = fmt::format("--{} '{}'", entry.kind, entry.term);
-  if (!entry.members.empty())
-    return text + ": no node matches " + names_text(entry.members, max_names_in_warning);
-  text += is_exclusion(entry) ? " matches no node, so it excludes nothing" : " matches no node";
-  if (entry.kind != "node" || is_pattern(entry.term)) return text;
-  const std::string name = entry.term.substr(is_exclusion(entry) ? 1 : 0);
-  const std::string hint = did_you_mean(close_words(name, matching_ids({}, rows)));
-  return hint.empty() ? text : text + "; " + hint;
+std::string unmatched_text(const NodeSelector::Unmatched& entry) {
+  const std::string text = fmt::format("--{} '{}'", entry.kind, entry.term);
+  if (entry.members.empty()) return text + " matches no node";
+  return text + ": no node matches " + names_text(entry.members, max_names_in_warning);
 }
 
-/// Without a terminal the warning has to do: scripts with a stale exclusion keep working.
-bool may_ask(const Invocation& args, const CliContext& cli) {
-  return (args.command->option_sets & confirmation_options) != 0 && args.values_of("dry-run").empty() &&
-         cli.terminal.info().in_is_terminal && cli.terminal.info().err_is_terminal;
+/// A node of 1.5.0 would act on the machines that the user meant to exclude.
+Result<void> check_exclusions_for_older_node(const NodeSelector& select, const NodeRows& rows) {
+  const auto is_older = [](const NodeRow& row) { return row.is_self && row.level() < safe_defaults_level; };
+  return std::ranges::any_of(rows, is_older) ? check_exclusions(select, rows) : Result<void>();
 }
 
 /// One line for each fact and reason.
@@ -88,7 +82,7 @@ std::string fact_warnings(const Value& response) {
           cell_text(entry["node_id"]));
   std::string text;
   for (const auto& [why, ids] : lacking)
-    text += fmt::format("warning: --where leaves out {} ({})\n", names_text(ids, max_names_in_warning), why);
+    text += fmt::format("note: --where leaves out {} ({})\n", names_text(ids, max_names_in_warning), why);
   if (const Value& warnings = response["where_warnings"]; warnings.is_array())
     for (const Value& warning : warnings.as_array()) text += "warning: --" + cell_text(warning) + '\n';
   std::vector<std::string> stale;
@@ -125,6 +119,7 @@ Result<void> check_labels_and_facts(const Invocation& args, CliContext& cli, P2P
   }
   const Error& error = response.error();
   if (error.code() == Errc::forbidden && !args.has("where")) return {};
+  if (error.detail()["reason"] == Value("unmatched_exclusion")) return {};  // the request itself decides
   if (error.code() != Errc::invalid_request) return fail(error);
   if (!error.message().starts_with("unknown query parameter"))
     return fail(Errc::invalid_params, error.message(), error.detail());
@@ -140,7 +135,7 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
   if (!select) return fail(select.error());
   for (const std::string& tag : select->tags)
     if (!expand_ranges(tag, NodeSelector::max_terms))
-      cli.terminal.err("warning: --tag '" + escape_control(tag) +
+      cli.terminal.err("note: --tag '" + escape_control(tag) +
                        "': the brackets match a single digit, because tags have no numeric ranges\n");
   const auto excludes = [](const std::string& term) { return term.starts_with('!'); };
   const bool has_exclusion = std::ranges::any_of(select->nodes, excludes) ||
@@ -149,13 +144,8 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
   if (select->nodes.empty() && !has_exclusion) return {};
   const Result<NodeRows> rows = fetch_node_rows(session.client());
   if (!rows) return fail(rows.error());
-  if (rows->empty()) {
-    if (has_exclusion)
-      cli.terminal.err(
-          "warning: cannot check that the nodes you excluded exist, because your access token is not allowed "
-          "to list the nodes; a misspelled name excludes nothing\n");
-    return {};
-  }
+  if (rows->empty()) return {};
+  if (auto valid = check_exclusions_for_older_node(*select, *rows); !valid) return valid;
   if (auto understood = check_older_node(*select, *rows, session.client()); !understood) return understood;
   std::vector<NodeSelector::Unmatched> unmatched = select->unmatched(*rows);
   const auto is_unknown_name = [](const NodeSelector::Unmatched& entry) {
@@ -168,13 +158,13 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
                                Error(Errc::node_not_found, "no node " + first_unknown->term)));
   if (unknown == UnknownNodes::warn)
     for (const std::string& text : absent_node_texts(select->nodes, *rows, Absent::both))
-      cli.terminal.err("warning: " + escape_control(text) + '\n');
+      cli.terminal.err("note: " + escape_control(text) + '\n');
   std::erase_if(unmatched, is_unknown_name);
   if (matching_ids(select->resolved(*rows), *rows).empty()) return {};  // and that no node matches
   for (const NodeSelector::Unmatched& entry : unmatched)
-    cli.terminal.err("warning: " + escape_control(unmatched_warning(entry, *rows)) + '\n');
-  if (std::ranges::none_of(unmatched, is_exclusion) || !may_ask(args, cli)) return {};
-  return confirm_risk(args, cli, session.client(), "This command may act on nodes that you meant to exclude");
+    if (!is_exclusion(entry) || !entry.members.empty())  // the node refuses the others
+      cli.terminal.err("note: " + escape_control(unmatched_text(entry)) + '\n');
+  return {};
 }
 
 Result<void> check_selector_support(const Invocation& args, P2PClient& client) {

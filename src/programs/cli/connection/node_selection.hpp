@@ -22,9 +22,9 @@ enum class UnknownNodes {
 
 /// Checks the selectors against the nodes of the cluster.
 ///
-/// node_not_found when --node names a node that does not exist. Warns, also with --quiet, about an exclusion that matches
-/// nothing, and about a glob or a member of a range that matches nothing while others do. After a warning about an
-/// exclusion, a command that has --yes asks on a terminal whether to continue.
+/// node_not_found when --node names a node that does not exist. Mentions, also with --quiet, a glob or a member of a range
+/// that matches nothing while others do. The node refuses an exclusion that matches nothing; this does so in place of a node
+/// of 1.5.0.
 [[nodiscard]] Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSession& session,
                                            UnknownNodes unknown = UnknownNodes::refuse);
 

@@ -74,7 +74,7 @@ int print_node_rows(CliContext& cli, const Value& response,
     cli.terminal.out(fmt::format("{} of {} ok\n", successful, rows.size()));
   }
   if (rows.empty()) return exit_nothing_matched;
-  return successful == rows.size() ? 0 : exit_partial;
+  return successful == rows.size() || response["complete"] == Value(true) ? 0 : exit_partial;
 }
 
 }  // namespace p2p

@@ -165,8 +165,7 @@ Result<int> use_context(const Invocation& args, CliContext& cli) {
   if (args.has("protected")) cli.terminal.note(protection_notice(used.name));
   if (loses_protection)  // also with --quiet
     cli.terminal.err(fmt::format(
-        "warning: context '{}' is no longer protected, so most changes are made without a question\n",
-        used.name));
+        "context '{}' is no longer protected, so most changes are made without a question\n", used.name));
   return 0;
 }
 

@@ -151,9 +151,8 @@ class SsoSignIn {
 
   void show_address(const std::string& url, const Result<std::uint16_t>& port) {
     if (!port)
-      cli_.terminal.err(
-          fmt::format("warning: cannot listen on port {} ({}), so you must paste the final address\n",
-                      fresh_.port, escape_control(port.error().message())));
+      cli_.terminal.err(fmt::format("cannot listen on port {} ({}), so you must paste the final address\n",
+                                    fresh_.port, escape_control(port.error().message())));
     cli_.terminal.note("to log in, open this address in a browser:\n");
     cli_.terminal.err(url + '\n');
     cli_.terminal.note(
@@ -162,8 +161,7 @@ class SsoSignIn {
              : "then paste the address at which the browser ends, even if that page does not load\n");
     if (args_.has("no-browser")) return;
     open_browser(listener_.loop(), read_desktop_environment(), url, [this](const std::string& why) {
-      cli_.terminal.err("warning: cannot open a browser (" + escape_control(why) +
-                        "); open the address yourself\n");
+      cli_.terminal.err("cannot open a browser (" + escape_control(why) + "); open the address yourself\n");
     });
   }
 

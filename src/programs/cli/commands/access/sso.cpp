@@ -19,13 +19,17 @@ namespace {
 constexpr const char* sso_route = "/admin/sso";
 
 /// An empty path removes the stored value.
-Result<std::string> read_client_secret(const std::string& path, Terminal& terminal) {
+Result<std::string> read_client_secret(const std::string& path) {
   if (path.empty()) return std::string();
   const Result<Secret> secret = read_token_file(path);
   if (!secret) return fail(secret.error());
   if (const std::string why = encoding_error(secret->reveal()); !why.empty())
     return fail(Errc::invalid_params, fmt::format("--client-secret-file: {} {}", path, why));
-  if (secret->empty()) terminal.err("warning: --client-secret-file is empty, so the client has no secret\n");
+  if (secret->empty())
+    return fail(
+        Errc::invalid_params,
+        fmt::format("--client-secret-file: {} is empty; to remove the secret, give --client-secret-file ''",
+                    path));
   return std::string(secret->reveal());
 }
 
@@ -45,7 +49,7 @@ Result<std::string> read_provider_ca(const std::string& path) {
   return text;
 }
 
-Result<Value> sso_settings_of(const Invocation& args, Terminal& terminal) {
+Result<Value> sso_settings_of(const Invocation& args) {
   if (args.text("client-secret-file") == "-" && args.text("ca-file") == "-")
     return fail(
         Errc::invalid_params,
@@ -66,7 +70,7 @@ Result<Value> sso_settings_of(const Invocation& args, Terminal& terminal) {
     if (args.has(option)) request.set(member, std::move(words));
   }
   if (args.has("client-secret-file")) {
-    const Result<std::string> secret = read_client_secret(args.text("client-secret-file"), terminal);
+    const Result<std::string> secret = read_client_secret(args.text("client-secret-file"));
     if (!secret) return fail(secret.error());
     request.set("client_secret", *secret);
   }
@@ -116,7 +120,7 @@ Result<int> change_sso(const Invocation& args, CliContext& cli, NodeSession& ses
 }
 
 Result<int> set_sso_provider(const Invocation& args, CliContext& cli) {
-  const Result<Value> request = sso_settings_of(args, cli.terminal);
+  const Result<Value> request = sso_settings_of(args);
   if (!request) return fail(request.error());
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());

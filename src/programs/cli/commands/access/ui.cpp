@@ -167,12 +167,11 @@ Result<int> run_ui(const Invocation& args, CliContext& cli, NodeSession& session
     cli.terminal.note(fmt::format(
         "to open it on your own machine, first run there: ssh -N -L {0}:127.0.0.1:{0} THIS_HOST\n", *port));
   if (!args.has("no-browser"))
-    open_browser(session.client().loop(), desktop, gate.browser_link(),
-                 [&cli, &gate](const std::string& why) {
-                   if (gate.state() == UiGate::State::waiting)
-                     cli.terminal.err("warning: cannot open a browser (" + escape_control(why) +
-                                      "); open the link yourself\n");
-                 });
+    open_browser(
+        session.client().loop(), desktop, gate.browser_link(), [&cli, &gate](const std::string& why) {
+          if (gate.state() == UiGate::State::waiting)
+            cli.terminal.err("cannot open a browser (" + escape_control(why) + "); open the link yourself\n");
+        });
   return server.run(gate);
 }
 

@@ -2,6 +2,7 @@
 #include "cli/commands/calls/broadcast.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -155,24 +156,36 @@ Result<ClientRequest> broadcast_request(const Invocation& args, Value body, P2PC
 void name_left_nodes(CliContext& cli, const Value& summary) {
   if (summary["left"].size() > 0)
     cli.terminal.err("not included: " + cell_text(summary["left"]) + ": left the cluster\n");
+  if (summary["away"].size() > 0) cli.terminal.note("roaming and away: " + cell_text(summary["away"]) + '\n');
+}
+
+/// Whether the plan leaves out a machine that has left the cluster and is not roaming.
+bool leaves_out_machines(const Value& plan) {
+  const Value &left = plan["left"], &away = plan["away"];
+  return left.is_array() && std::ranges::any_of(left.as_array(), [&](const Value& id) {
+           return !away.is_array() || std::ranges::count(away.as_array(), id) == 0;
+         });
 }
 
 /// On protected contexts, and for methods that need the role admin: finds out with a dry run which nodes
-/// would be called, asks for confirmation, and limits the broadcast to these nodes.
-Result<void> confirm_broadcast(const Invocation& args, CliContext& cli, NodeSession& session,
+/// would be called, asks for confirmation, and limits the broadcast to these nodes. Returns whether that
+/// has left out machines that count.
+Result<bool> confirm_broadcast(const Invocation& args, CliContext& cli, NodeSession& session,
                                const Value& known, Value& body) {
-  if (args.has("yes") || args.has("dry-run")) return {};
-  if (!session.is_protected() && known["role"] != Value("admin")) return {};
+  if (args.has("yes") || args.has("dry-run")) return false;
+  if (!session.is_protected() && known["role"] != Value("admin")) return false;
   Value plan = body;
   plan.set("dry_run", true);
   const Result<Value> chosen = session.client().post("/admin/broadcast", plan);
   if (!chosen) return fail(chosen.error());
   std::vector<std::string> nodes;
   for (const Value& row : (*chosen)["results"].as_array()) nodes.push_back(cell_text(row["node_id"]));
-  if (nodes.empty()) return {};
+  if (nodes.empty()) return false;
   name_left_nodes(cli, *chosen);  // the broadcast itself will not select them
   select_nodes(body, nodes);
-  return confirm_nodes(args, cli, session, args.text("METHOD"), nodes);
+  if (auto agreed = confirm_nodes(args, cli, session, args.text("METHOD"), nodes); !agreed)
+    return fail(agreed.error());
+  return leaves_out_machines(*chosen) && !args.has("first") && !args.has("quorum");
 }
 
 Result<void> stream_rows(P2PClient& client, ClientRequest request, BroadcastPrinter& progress) {
@@ -220,12 +233,19 @@ std::string_view outcome_of_unfinished(const Invocation& args, CliContext& cli, 
 }
 
 /// `enough`: the number of successes that counts as ok; 0: all nodes.
-int broadcast_exit_code(const Invocation& args, const BroadcastResults& board, std::int64_t enough) {
-  if (board.total() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
-  if (board.summary()["dry_run"] == Value(true) || board.ok() == board.total()) return 0;
-  const bool reached = board.summary()["quorum_reached"] == Value(true) ||
-                       (enough > 0 && board.ok() >= static_cast<std::size_t>(enough));
-  return reached ? 0 : exit_partial;
+int broadcast_exit_code(const Invocation& args, const BroadcastResults& board, std::int64_t enough,
+                        bool has_left_out) {
+  const Value& summary = board.summary();
+  if (board.total() == 0 && !leaves_out_machines(summary))
+    return args.has("allow-empty") ? 0 : exit_nothing_matched;
+  if (summary["dry_run"] == Value(true)) return 0;
+  if (enough > 0) return std::cmp_greater_equal(board.ok(), enough) ? 0 : exit_partial;
+  // A node of 1.5.0 does not say whether the broadcast is complete.
+  const bool is_complete = summary["complete"].is_null()
+                               ? summary["quorum_reached"] == Value(true) ||
+                                     (board.ok() == board.total() && !leaves_out_machines(summary))
+                               : summary["complete"] == Value(true);
+  return is_complete && !has_left_out ? 0 : exit_partial;
 }
 
 Result<int> broadcast(const Invocation& args, CliContext& cli) {
@@ -246,8 +266,8 @@ Result<int> broadcast(const Invocation& args, CliContext& cli) {
   Result<Value> parameters = call_parameters(args, [&] { return *known; });
   if (!parameters) return fail(parameters.error());
   body->set("params", *std::move(parameters));
-  if (auto agreed = confirm_broadcast(args, cli, **session, *known, *body); !agreed)
-    return fail(agreed.error());
+  const Result<bool> has_left_out = confirm_broadcast(args, cli, **session, *known, *body);
+  if (!has_left_out) return fail(has_left_out.error());
   const Result<ClientRequest> request = broadcast_request(args, *std::move(body), client);
   if (!request) return fail(request.error());
   if (!(*session)->deadline()) client.set_timeout({});
@@ -264,7 +284,7 @@ Result<int> broadcast(const Invocation& args, CliContext& cli) {
     return print_error(cli.terminal, OutputFormat::table, done.error());  // stdout has the rows known so far
   if (const std::string hint = progress.results.hint(); !hint.empty())
     cli.terminal.note("hint:  " + hint + '\n');
-  return broadcast_exit_code(args, progress.results, *enough);
+  return broadcast_exit_code(args, progress.results, *enough, *has_left_out);
 }
 
 }  // namespace
@@ -348,7 +368,8 @@ Command broadcast_command() {
           "Prints one row per node, with its result or error. Without selectors, it calls all nodes except "
           "the one you are connected to. The command returns after the last response, or after --timeout if "
           "you set it. Ctrl-C cancels the calls that are still running.\n"
-          "Exits with status 7 if a node failed, and with status 8 if no node matched.",
+          "Exits with status 7 if a selected node failed or is off, unless it is roaming and away, and with "
+          "status 8 if no node matched.",
       .prints_list = true};
 }
 

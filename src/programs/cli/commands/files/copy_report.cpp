@@ -82,7 +82,7 @@ CopyListener CopyReport::listener(std::size_t node) {
                 row.source_error = shown_bytes(why);
                 clear_progress();
                 cli_.terminal.note(
-                    escape_control(fmt::format("warning: {} gets the files directly from this machine "
+                    escape_control(fmt::format("note: {} gets the files directly from this machine "
                                                "instead, because node {} did not pass them on: {}",
                                                row.node, row.source, row.source_error)) +
                     '\n');

@@ -41,8 +41,15 @@ Result<std::vector<CopyNode>> select_copy_nodes(const Invocation& args, CliConte
     if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
   if (!rows) return fail(rows.error());
   std::vector<CopyNode> nodes;
-  for (const Value& row : (*rows)["nodes"].as_array())
-    if (has_selectors || !is_off(row) || row["in_inventory"] != Value(false))
+  const Array& selected = (*rows)["nodes"].as_array();
+  const auto is_away = [](const Value& row) {
+    return row["roaming"] == Value(true) && row["status"] != Value("alive");
+  };
+  const bool has_others = !std::ranges::all_of(selected, is_away);
+  for (const Value& row : selected)
+    if (has_others && is_away(row))
+      cli.terminal.err("not included: " + cell_text(row["node_id"]) + ": roaming and away\n");
+    else if (has_selectors || !is_off(row) || row["in_inventory"] != Value(false))
       nodes.push_back({cell_text(row["node_id"]), is_off(row),
                        row["self"] == Value(true) || row["role"] == Value("coordinator")});
   return nodes;

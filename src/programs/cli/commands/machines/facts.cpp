@@ -62,7 +62,7 @@ Result<bool> refresh_selected(Invocation args, CliContext& cli, NodeSession& ses
     if (nodes[i]["outcome"] != Value("ok"))
       warnings.add(nodes[i], "not refreshed: " + cell_text(nodes[i]["error"]["message"]));
   warnings.print(cli.terminal);
-  return warnings.empty();
+  return warnings.empty() || (*response)["complete"] == Value(true);
 }
 
 Result<int> list_keys_of_facts(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -77,8 +77,9 @@ Result<int> list_keys_of_facts(const Invocation& args, CliContext& cli, NodeSess
               [](const Value& all) { return quantity(all["keys"].size(), "key"); }},
              *keys);
   if ((*keys)["total"] == Value(listed)) return 0;
-  cli.terminal.err(fmt::format("warning: only the first {} of {} keys are listed; narrow them with a glob\n",
-                               listed, cell_text((*keys)["total"])));
+  cli.terminal.err(
+      fmt::format("incomplete: only the first {} of {} keys are listed; narrow them with a glob\n", listed,
+                  cell_text((*keys)["total"])));
   return exit_partial;
 }
 

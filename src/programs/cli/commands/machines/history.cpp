@@ -97,7 +97,7 @@ void warn_about_history(Terminal& terminal, const Value& history) {
   if (history["clamped"] == Value(true))
     terminal.note("nodes keep their history for 7 days; earlier times are not shown\n");
   if (history["damaged_records"] != Value(0))
-    terminal.err("warning: damaged records in the history file are shown as gaps: " +
+    terminal.err("note: damaged records in the history file are shown as gaps: " +
                  cell_text(history["damaged_records"]) + '\n');
   if (!history["problem"].is_null()) terminal.err("warning: " + cell_text(history["problem"]) + '\n');
 }

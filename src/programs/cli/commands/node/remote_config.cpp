@@ -120,6 +120,7 @@ Command config_change_command(bool is_set) {
       .options = {{"--batch", "N|N%", "change this many nodes at a time; implies --max-failures 0", "16"},
                   {"--batch-wait", "DUR", "wait this long between batches of nodes (see --batch)"},
                   {"--max-failures", "N|N%", "skip the remaining nodes when more than N have failed"},
+                  accept_option,
                   plan_job_option,
                   detach_job_option},
       .option_sets = fleet_change_options,

@@ -6,6 +6,7 @@
 #include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/dry_run.hpp"
+#include "cli/output/errors.hpp"
 #include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/one_row.hpp"
@@ -63,7 +64,7 @@ std::string tested_receiver_text(const Value& sent) {
   if (is_positive(sent["waiting"]) || is_positive(sent["dropped"]) || !error.empty())
     text += fmt::format("\nbacklog: {} waiting, {} dropped{}; see `p2p_admin notify ls`",
                         cell_text(sent["waiting"]), cell_text(sent["dropped"]), error);
-  return text + labelled_answer("\nwarning: a substitute has replaced a message because ", sent["refusal"]);
+  return text + labelled_answer("\nnote: a substitute has replaced a message because ", sent["refusal"]);
 }
 
 constexpr ListLayout receiver_list{"receivers",       "notify ls",    receiver_columns,
@@ -108,13 +109,13 @@ Result<int> send_notify_request(const Invocation& args, CliContext& cli, const s
   if (auto allowed = session.allow(std::chrono::minutes(2)); !allowed) return fail(allowed.error());
   const Result<Value> response = send(path);
   if (!response) return fail(response.error());
-  if (const Value& others = (*response)["unreachable"]; others.size() > 0)
-    cli.terminal.err("warning: the change has not yet reached " + cell_text(others) + '\n');
+  const Value& others = (*response)["unreachable"];
+  if (others.size() > 0) cli.terminal.err("the change has not yet reached " + cell_text(others) + '\n');
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, *response);
   else
     cli.terminal.out(line(*response) + '\n');
-  return 0;
+  return others.size() == 0 ? 0 : exit_partial;
 }
 
 std::string receiver_path(const Invocation& args) {

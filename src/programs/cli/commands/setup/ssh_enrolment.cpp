@@ -267,7 +267,7 @@ bool is_ssh_enrolment(const Invocation& args) {
 }
 
 Result<int> enrol_over_ssh(const Invocation& args, CliContext& cli) {
-  Result<EnrolmentPlan> plan = EnrolmentPlan::read(args, cli);
+  Result<EnrolmentPlan> plan = EnrolmentPlan::read(args);
   if (!plan) return fail(plan.error());
   Invocation connection;  // without --coord, which is the address that the machines use
   connection.command = find_command("token join");

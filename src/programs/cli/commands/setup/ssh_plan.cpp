@@ -30,7 +30,7 @@ Result<std::vector<std::string>> listed_terms(const std::vector<std::string>& va
   return with_node_files(terms, option);
 }
 
-Result<std::vector<SshHost>> hosts_to_enrol(const Invocation& args, CliContext& cli) {
+Result<std::vector<SshHost>> hosts_to_enrol(const Invocation& args) {
   if (!args.has("ssh") && (args.has("replace") || args.has("no-calls")))
     return fail(Errc::invalid_params, "setup worker: --replace and --no-calls need --ssh",
                 Value{{"hint", "without SSH, give them to 'p2p_admin token join', and use that token here"}});
@@ -42,8 +42,9 @@ Result<std::vector<SshHost>> hosts_to_enrol(const Invocation& args, CliContext& 
   const Result<std::vector<std::string>> terms = listed_terms(values, "--ssh");
   Result<SshHosts> found = terms ? parse_ssh_hosts(*terms) : fail(terms.error());
   if (!found) return fail(found.error());
-  for (const std::string& term : found->idle_exclusions)
-    cli.terminal.err("warning: " + cell_text(Value(term)) + " excludes no host\n");
+  if (!found->idle_exclusions.empty())
+    return fail(Errc::invalid_params, "--ssh: " + cell_text(Value(found->idle_exclusions.front())) +
+                                          " excludes no host; correct or remove it");
   return std::move(found->hosts);
 }
 
@@ -102,7 +103,7 @@ Result<void> show_replacements(const EnrolmentPlan& plan, const Invocation& args
           "warning: {} dials out; its replacement needs --hub to do so, and may call other nodes unless you "
           "add --no-calls\n",
           cell_text(node["node_id"])));
-  ServiceWarnings warnings(args, cli);
+  ServiceWarnings warnings(args, cli, session);
   const Result<Value> shown = show_removal_plan(
       cli, session, Array(plan.replaced_names.begin(), plan.replaced_names.end()), warnings);
   if (!shown) return fail(shown.error());
@@ -111,8 +112,8 @@ Result<void> show_replacements(const EnrolmentPlan& plan, const Invocation& args
 
 }  // namespace
 
-Result<EnrolmentPlan> EnrolmentPlan::read(const Invocation& args, CliContext& cli) {
-  Result<std::vector<SshHost>> hosts = hosts_to_enrol(args, cli);
+Result<EnrolmentPlan> EnrolmentPlan::read(const Invocation& args) {
+  Result<std::vector<SshHost>> hosts = hosts_to_enrol(args);
   if (!hosts) return fail(hosts.error());
   if (auto valid = check_enrolment_options(args, hosts->size()); !valid) return fail(valid.error());
   Result<std::vector<std::string>> replaced = names_to_replace(args);

@@ -25,7 +25,7 @@ struct EnrolmentPlan {
   Replacements replacements;
 
   /// The part that needs no connection.
-  [[nodiscard]] static Result<EnrolmentPlan> read(const Invocation& args, CliContext& cli);
+  [[nodiscard]] static Result<EnrolmentPlan> read(const Invocation& args);
   /// Adds the rest, and warns of what the cluster loses with replaced machines. Changes nothing.
   [[nodiscard]] Result<void> complete(const Invocation& args, CliContext& cli, NodeSession& session);
 

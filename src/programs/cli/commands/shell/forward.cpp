@@ -142,7 +142,7 @@ class ForwardedConnections {
   void warn(const Error& error) {
     has_failed_ = true;
     const std::scoped_lock lock(terminal_mutex_);
-    terminal_.err("warning: a forwarded connection failed: " + escape_control(error.message()) + '\n');
+    terminal_.err("a forwarded connection failed: " + escape_control(error.message()) + '\n');
   }
 
   Terminal& terminal_;

@@ -190,8 +190,8 @@ class PythonModule {
     const std::string node = name + "_NodeOrUnknownMethod";
     classes_ +=
         fmt::format("\n    class {}(_Options):\n{}", name, lookups(methods, style.service_options, node));
-    classes_ += fmt::format(
-        "        def all(self, selector: _str | None = ..., **options: _Any) -> {}: ...\n", broadcast);
+    classes_ +=
+        fmt::format("        def all(self, selector: _str = ..., **options: _Any) -> {}: ...\n", broadcast);
     classes_ += fmt::format("\n    class {}({}): ...\n", node, name);
   }
 
