@@ -25,7 +25,7 @@ class Jobs(ClusterCase):
         return node
 
     def start(self, command, node=None, **more):
-        answer = (node or self.first).post("/jobs", {"command": command, **more})
+        answer = (node or self.first).post("/jobs", {"command": command, "select": {"nodes": ["*"]}, **more})
         self.assertEqual(answer.status, 200, answer)
         return answer.json["job_id"]
 
@@ -52,6 +52,15 @@ class Jobs(ClusterCase):
             self.assertEqual(answer.status, 404, answer)
             self.assertIn("the list is empty", answer.json["detail"])
         self.assertEqual([self.first.get(route).json["total"] for route in ("/jobs", "/deployments")], [0, 0])
+
+    def test_a_job_must_say_which_machines_it_means(self):
+        mark = self.folders.home / "ran"
+        unclear = (None, {}, {"labels": []}, {"nodes": None}, {"nodes": [], "role": "worker"}, {"nodes": ["!typo"]})
+        for more in ({}, {"dry_run": True}, *({"select": select} for select in unclear)):
+            self.assertError(self.first.post("/jobs", {"command": f"touch {mark}", **more}), 422, "invalid_params")
+        self.assertEqual(self.first.get("/jobs").json["total"], 0)
+        self.assertEqual(self.wait_end(self.start("true", select={"nodes": ["*"]}))["success_count"], 3)
+        self.assertFalse(mark.exists())
 
     def test_one_request_starts_and_follows_a_job_and_both_are_audited(self):
         body = {"command": "echo one", "select": {"nodes": [self.others[0].id]}, "strict_select": True, "key": "once"}

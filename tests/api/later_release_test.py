@@ -79,7 +79,8 @@ class LaterRelease(ClusterCase):
         self.api.set("makes-it-fetch", name="OTHER", force=True)
         self.assertEqual(self.api.look()["password"], "own-value")
         self.assertNotIn("lost a change", self.api.problems())
-        path = "/jobs/" + self.api.ask("POST", "/jobs", {"command": "true", "vars": ["PASSWORD"]})["job_id"]
+        path = "/jobs/" + self.api.ask("POST", "/jobs", {"command": "true", "vars": ["PASSWORD"],
+                                                         "select": {"nodes": ["*"]}})["job_id"]
         until(lambda: self.api.ask("GET", path)["ended_at"], "the job ends")
         self.assertIn("this release cannot read", json.dumps(self.api.ask("GET", path)))
         self.api.set(None, nodes=[self.node.id], force=True)

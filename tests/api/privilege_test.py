@@ -28,7 +28,7 @@ class Privilege(ClusterCase):
         return run_program(self.folders, *words, env={"P2P_COORD": f"127.0.0.1:{self.first.port}", **env})
 
     def start(self, **body):
-        answer = self.first.post("/jobs", body)
+        answer = self.first.post("/jobs", {"select": {"nodes": ["*"]}, **body})
         self.assertEqual(answer.status, 200, answer)
         return answer.json["job_id"]
 

@@ -197,11 +197,11 @@ class LeftOut(ReceiverCase):
         self.cli("runbook", "set", "broken", "--node", self.node.id, "--", "false")
         for work in ({"command": "false"}, {"runbook": "broken"}, {"reboot": {}}, {"unit": {"name": "none", "action": "restart"}},
                      {"patch": {}}, {"config": {"log.level": "debug"}}):
-            response = self.node.post("/jobs", {**work, "dry_run": True})
+            response = self.node.post("/jobs", {**work, "dry_run": True, "select": {"nodes": ["*"]}})
             self.assertIs(response.json.get("dry_run"), True, response.json)
         # These two run jobs, which fail without the package.
         self.cli("patch", "--node", self.node.id, "--dry-run", code=7)
-        self.node.post("/jobs", {"upgrade": {"packages": ["0" * 64]}, "dry_run": True})
+        self.node.post("/jobs", {"upgrade": {"packages": ["0" * 64]}, "dry_run": True, "select": {"nodes": ["*"]}})
         self.assertEqual([job["status"] for job in self.node.get("/jobs").json["jobs"]], ["failed"] * 2)
         last = ops.wait("failed", job_id=self.fail_job())
         self.assertEqual(ops.events("failed"), [last])

@@ -26,6 +26,27 @@ class OneNode(harness.NodeCase):
             for document in (job, start, self.node.get("/jobs?runbook=note").json["jobs"][0]):
                 self.assertEqual((document["runbook"], document["params"]), ("note", {"word": "plain", "any_text": form + value}))
 
+    def test_a_pipeline_fails_with_its_writer_unless_the_reader_has_read_enough(self):
+        mark = self.node.folders.home / "mark"
+        for text, code in (("sh -c 'echo half; exit 3' | gzip > /dev/null", 3), ("false | cat | head -n 1", 1),
+                           ("x=$(false | cat)", 1), ("yes | head -n 1", 0), ("set -e; yes | cat | head -n 1", 0),
+                           ("while :; do echo y; done | grep -q y", 0), ("{ false || true; } | cat", 0),
+                           ("set +o pipefail; false | cat", 0),
+                           ("case a in a|b) cat <<E | grep -q 'x | y';; esac\nx | y\nE\n:", 0)):
+            for form in ("command", "script"):
+                with self.subTest(text, form=form):
+                    mark.unlink(missing_ok=True)
+                    apply(self.node, book(job={form: f"{text} && touch {mark}"}))
+                    job = ended(self.node, self.node.post("/jobs", {"runbook": "note"}))
+                    self.assertEqual((job["nodes"][0]["return_code"], mark.exists()), (code, code == 0), job)
+                    self.assertEqual(job["command"], f"{text} && touch {mark}")
+
+    def test_a_script_with_a_pipeline_gets_its_arguments_and_one_with_an_interpreter_is_left_alone(self):
+        for script, line in ('echo "$# $1" | cat', "1 a b"), ("#!/bin/sh\nfalse | echo own", "own"):
+            apply(self.node, book(job={"script": script, "arguments": ["a b"]}))
+            job = ended(self.node, self.node.post("/jobs", {"runbook": "note"}))
+            self.assertEqual((job["status"], job["nodes"][0]["last_line"]), ("done", line))
+
     def test_wrong_parameters_and_overrides_start_nothing(self):
         apply(self.node, book("strict", params=[{"name": "word", "pattern": "a|[b-z\\x00]+"}]))
         for value in ("a;id", "b\n", "ab", "", "b\0", "b" * 2049, 7, None):
@@ -165,11 +186,11 @@ class TwoNodes(ClusterCase):
         apply(first, book(job={"command": "true", "select": {"role": "worker", **linux}}))
 
         def plan(select):
-            answer = first.post("/jobs", {"runbook": "note", "select": select, "dry_run": True})
+            answer = first.post("/jobs", {"runbook": "note", "dry_run": True} | ({"select": select} if select else {}))
             return [row["node_id"] for row in answer.json["nodes"]] if answer.status == 200 else answer.json["detail"]
 
         until(lambda: plan(None) == [second.id], lambda: str(plan(None)), 60)
-        for select in ({}, {"nodes": ["*"]}, {"nodes": [second.id]}, {"among": [first.id, second.id]}, linux):
+        for select in ({"nodes": ["*"]}, {"nodes": [second.id]}, {"among": [first.id, second.id]}, linux):
             self.assertEqual(plan(select), [second.id])
         for select in ({"nodes": [first.id, second.id]}, {"role": "coordinator"}, {"nodes": ["unknown"]}):
             self.assertIn("does not select", plan(select))
@@ -185,6 +206,38 @@ class TwoNodes(ClusterCase):
         self.assertEqual(ended(first, job)["status"], "done")
         self.assertEqual(runs.read_text(), "kept\n" * 2)
         self.assertEqual(first.get("/runbooks/note").json["params"], [WORD])
+
+
+class Inherited(ClusterCase):
+    def test_runbooks_of_release_1_5_0_keep_their_meaning_until_they_are_set_again(self):
+        node = self.coordinator()
+        node.args[node.args.index("--port") + 1] = node.port
+        books = [book("dump", {"command": "false | cat", "select": {"labels": []}}), book("boot", {"reboot": {}}),
+                 book("strict", {"reboot": {}, "keep_available": True})]
+        apply(node, book())
+        node.stop()
+        file = self.folders.state / "runbooks.json"
+        rows = [{"definition": each, "by": "ann", "at": "2026-12-31T17:22:20.378Z"} for each in books]
+        file.write_text(json.dumps(json.loads(file.read_text()) | {"runbooks": rows}))
+        node.start()
+
+        def status():
+            code, out, err = harness.run_program(self.folders, "status", "--check", "--coord", f"127.0.0.1:{node.port}")
+            return out + err if code == 0 else f"status {code}: {out}"
+
+        def accepted(name):
+            return node.post("/jobs", {"runbook": name, "dry_run": True}).json.get("accept")
+
+        until(lambda: "runbook boot accepts outages" in status(), status)
+        self.assertNotRegex(status(), "^status|runbook strict|runbook dump")
+        self.assertEqual(len(apply(node, *node.get("/runbooks?export=1").json["runbooks"])["unchanged"]), 3)
+        self.assertEqual(ended(node, node.post("/jobs", {"runbook": "dump"}))["status"], "done")
+        self.assertEqual((accepted("boot"), accepted("strict")), (["outage"], None))
+
+        self.assertEqual(apply(node, *books[:2], renew=True)["changed"], ["boot", "dump"])
+        self.assertEqual(ended(node, node.post("/jobs", {"runbook": "dump"}))["status"], "failed")
+        self.assertIsNone(accepted("boot"))
+        until(lambda: "accepts outages" not in status(), status)
 
 
 if __name__ == "__main__":

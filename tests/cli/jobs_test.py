@@ -97,8 +97,6 @@ class Jobs(Fleet):
 
     def test_the_options_for_services_are_not_dropped_for_an_older_node(self):
         def answer(method, path, body):
-            if "keep_available" in path:
-                return 400, {"code": "invalid_request", "detail": "unknown query parameter keep_available"}
             if method == "GET":
                 return 200, {"nodes": [{"node_id": "a", "status": "alive", "labels": {}}], "hubs": []}
             self.assertTrue({"keep_available", "ignore_services"} & json.loads(body).keys(), path)
@@ -106,13 +104,25 @@ class Jobs(Fleet):
 
         restarts = ("reboot -y", "patch --reboot -y", "upgrade rollback -y", "jobs retry abc-a")
         with StubNode(answer) as node:
-            for flag, commands in (("--ignore-services", restarts),
-                                   ("--keep-available", (*restarts, "label a x=y", "forget a --remove", "hub rm a",
-                                                         "service disable shop"))):
-                for command in commands:
+            for flag in ("--ignore-services", "--keep-available"):
+                for command in restarts:
                     refused = self.cli(*command.split(), flag, "--coord", node.at)
                     self.assertNotEqual(refused.code, 0, command)
                     self.assertRegex(refused.err, "runs an earlier release, which lacks (it|one of the options)", command)
+
+    def test_release_1_5_0_gets_an_acceptance_in_its_own_terms_or_not_at_all(self):
+        planned = []
+
+        def answer(method, path, body):
+            if "accept" in (request := json.loads(body)):
+                return 400, {"code": "invalid_request", "detail": "unknown member accept"}
+            planned.append(request["allow_outage"])
+            return 200, {"nodes": [], "batches": []}
+
+        with StubNode(answer) as node:
+            codes = [self.cli("reboot", "--dry-run", "--accept", risks, "--coord", node.at).code
+                     for risks in ("outage", "cluster", "outage:db")]
+        self.assertEqual((codes, planned), ([0, 0, 1], [False, True]))
 
     def test_a_job_with_warnings_is_never_a_plain_success(self):
         outage = "shop: no ready copy remains without a"

@@ -1,9 +1,11 @@
 """`run` passes on what was typed, and prints all of the output or says that it has not."""
 
+import gzip
 import hashlib
 import json
 import os
 import random
+import re
 import subprocess
 
 from fleet import Fleet
@@ -37,23 +39,38 @@ class WhatWasTyped(RunCase):
         self.assertEqual(done.code, 2, done)
         self.assertFalse(self.path("touched").exists())
 
-    def test_exec_passes_the_arguments_exactly_and_joined_words_cause_a_warning(self):
+    def test_exec_passes_the_arguments_exactly(self):
         words = ["shop old", "", "$HOME", "*", "it's", "-v", "a\tb"]
         done = self.on_one("--exec", "--", "printf", r"[%s]\n", *words)
         self.assertEqual(self.texts(done), [f"[{word}]" for word in words])
         self.assertNotIn("warning", done.err)
-        self.assertIn("argument 'shop old' loses its quotes", self.on_one("-q", "--", "echo", "shop old").err)
+
+    def test_an_argument_with_a_space_stays_one_argument_and_shell_syntax_in_one_is_refused(self):
+        kept, removed = self.path("shop"), self.path("shop old")
+        kept.mkdir()
+        for command in (("run", "--node", self.ids[0]), ("call", "system.execute_command"),
+                        ("broadcast", "system.execute_command", "--yes", "--node", self.ids[0])):
+            with self.subTest(command):
+                removed.mkdir()
+                self.works(*command, "--", "rm", "-rf", removed)
+                self.assertEqual((kept.exists(), removed.exists()), (True, False))
+                for word in (f"{kept}*", f"{kept};", f"{kept}$NOTHING"):
+                    self.assertEqual(self.cli(*command, "--", "rm", "-rf", word).code, 2)
+                self.assertTrue(kept.exists())
 
     def test_ignored_input_causes_a_warning(self):
         self.assertIn("warning: standard input is ignored", self.on_one("--", "cat", stdin="new\n").err)
         self.assertNotIn("warning", self.on_one("--", "cat", stdin="").err)
 
-    def test_a_slow_pipe_and_a_misplaced_interpreter_line_cause_warnings(self):
-        words = ["run", "--node", self.ids[0], "--script", self.script(b"\n#!/bin/bash\ntrue\n")]
-        with start(self.folders, *words, env=self.environment(), stdin=subprocess.PIPE) as process:
-            said = process.stderr.read()
-        self.assertIn("standard input is ignored", said)
-        self.assertIn("/bin/sh runs the script", said)
+    def test_a_slow_pipe_causes_a_warning(self):
+        with start(self.folders, "run", "--node", self.ids[0], "true", env=self.environment(), stdin=subprocess.PIPE) as process:
+            self.assertIn("standard input is ignored", process.stderr.read())
+
+    def test_a_misplaced_interpreter_line_and_a_limit_without_batches_run_nothing(self):
+        touch = f"touch {self.path('refused')}"
+        self.assertEqual(self.on_one("--script", self.script(f"\n#!/bin/bash\n{touch}\n".encode())).code, 2)
+        self.assertEqual(self.on_one("--max-failures", "0", "--", touch).code, 2)
+        self.assertFalse(self.path("refused").exists())
 
     def test_a_script_arrives_byte_for_byte_and_can_execute_itself(self):
         content = b'#!/bin/sh\n[ "$1" ] || exec "$0" again\nexec cat "$0" > "$PWD/copy"\n\xfc\0\r\n\xff'
@@ -111,6 +128,23 @@ class Output(RunCase):
         self.assertEqual(hashlib.sha256(self.path("fetched").read_bytes()).digest(), hashlib.sha256(content).digest())
         self.assertEqual(self.cli("run", "-y", "--raw", "--", f"touch {self.path('raw')}").code, 2)
         self.assertFalse(self.path("raw").exists())
+
+    def test_binary_output_that_is_redirected_as_text_is_no_success(self):
+        for options in ((), ("--group",), ("-o", "json")):
+            done = self.on_one(*options, "--", "echo hello | gzip")
+            self.assertEqual(done.code, 7, done)
+            self.assertIn("add --raw", done.err)
+        self.assertEqual(self.on_one("--", r"printf 'a\0b'").code, 7)
+        self.assertEqual(self.on_one("--", r"printf '\377' >&2; printf '\033[1mgröße\n'").code, 0)
+        hint = re.search(r"p2p_admin (jobs log \S+ --raw)", self.on_one("--", "echo hello | gzip").err)[1]
+        with self.path("again").open("wb") as out, start(self.folders, *hint.split(), env=self.environment(), stdout=out) as log:
+            self.assertEqual(log.wait(), 0)
+        self.assertEqual(gzip.decompress(self.path("again").read_bytes()), b"hello\n")
+
+    def test_raw_output_with_a_masked_secret_is_no_success(self):
+        self.works("var", "set", "DUMP_KEY", "--secret", "--node", self.ids[0], "--yes", stdin="hunter2-secret")
+        done = self.on_one("--var", "DUMP_KEY", "--raw", "--", "echo $DUMP_KEY")
+        self.assertEqual((done.code, done.out), (7, "***\n"), done)
 
     def test_long_lines_and_their_characters_stay_whole(self):
         line = "a" + "€" * 1_000_000

@@ -67,7 +67,7 @@ class DryRuns(CliCase):
             self.assertRegex(self.cli("notify", *words.split()).err, "no (such )?receiver")
 
     def test_a_job_continues_and_its_cancel_does_what_was_shown(self):
-        job = self.node.post("/jobs", {"command": "sleep 600"}).json["job_id"]
+        job = self.node.post("/jobs", {"command": "sleep 600", "select": {"nodes": ["*"]}}).json["job_id"]
         until(lambda: self.node.get(f"/jobs/{job}").json["nodes"][0]["status"] == "running", "the command runs")
         self.assertIn((job, "running"), [(row["JOB"], row["STATUS"]) for row in self.rows("jobs", "ls")])
         self.works("jobs", "cancel", job, "--dry-run")

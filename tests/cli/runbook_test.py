@@ -83,8 +83,8 @@ class Runbooks(CliCase):
                             ("runbook get a", "runbook ls"), ("notify set ops URL", "< url.txt")):
             self.refused(hint, *words.split())
         words = ("runbook", "set", "a", "--param", "b=.")
-        self.assertNotIn("--exec", self.works(*words, "--", "echo", "$P2P_PARAM_B").err)
-        self.assertIn("no shell replaces", self.works(*words, "--exec", "--", "echo", "$P2P_PARAM_B").err)
+        self.refused("quote the whole command", *words, "--", "echo", "$P2P_PARAM_B")
+        self.refused("no shell would replace", *words, "--exec", "--", "echo", "$P2P_PARAM_B")
         self.note()
         self.assertIn("\nprintf %s", self.works("runbook", "ls", "note").out)
 

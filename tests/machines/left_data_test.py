@@ -19,10 +19,11 @@ class LeftData(MachinesTest):
             ctl.run(f"p2p_admin deploy /root/{name} --node {web.name} --healthy-for 0s")
         ctl.run("p2p_admin deploy /root/books --copies 1 --healthy-for 0s")
         self.assertIn("Permission denied", web.run(f"runuser -u p2p_admin -- ls {DATA.format('books')}", code=2).err)
-        self.assertNotIn("stays behind", ctl.run(f"p2p_admin reboot --node {web.name} --dry-run").err)
+        accept = "--accept outage"
+        self.assertNotIn("stays behind", ctl.run(f"p2p_admin reboot --node {web.name} {accept} --dry-run").err)
 
         web.put(DATA.format("books") + "/orders", "1000")
-        said = ctl.run(f"p2p_admin reboot --node {web.name} --yes", seconds=300).err
+        said = ctl.run(f"p2p_admin reboot --node {web.name} {accept} --yes", seconds=300).err
         self.assertIn(f"books: its data stays behind on {web.name},", said)
         self.assertNotIn("ledger: its data", said)
         wait_for("the move in status", lambda: f"left on {web.name}" in ctl.run("p2p_admin status").out)

@@ -59,19 +59,19 @@ class StatefulRedis(MachinesTest):
 
     def drain(self, _):
         gap = "cache: no ready copy remains without web-1; it is stateful"
-        refused = self.ctl.run("p2p_admin drain web-1 --keep-available --yes", code=None)
+        refused = self.ctl.run("p2p_admin drain web-1 --yes", code=None)
         self.assertNotEqual(refused.code, 0)
         self.assertIn(gap, refused.err)
-        self.assertIn(gap, self.ctl.run("p2p_admin drain web-1 --dry-run").err)
-        self.ctl.run("p2p_admin drain web-1 --yes")
+        self.assertIn(gap, self.ctl.run("p2p_admin drain web-1 --dry-run", code=1).err)
+        self.ctl.run("p2p_admin drain web-1 --accept outage:cache --yes")
         self.assert_runs_only_at_home()
         self.ctl.run("p2p_admin resume web-1")
 
     def reboot(self, _):
         before = self.home.boot_id()
-        self.assertNotEqual(self.ctl.run("p2p_admin reboot --node web-1 --keep-available --yes", code=None).code, 0)
+        self.assertNotEqual(self.ctl.run("p2p_admin reboot --node web-1 --yes", code=None).code, 0)
         self.assertEqual(self.home.boot_id(), before)
-        ran = self.ctl.run("p2p_admin reboot --node web-1 --yes", seconds=300)
+        ran = self.ctl.run("p2p_admin reboot --node web-1 --accept outage:cache --yes", seconds=300)
         self.assertIn("cache: no ready copy remains without web-1; it is stateful", ran.out + ran.err)
         self.assertNotEqual(self.home.boot_id(), before)
         self.assert_runs_only_at_home()

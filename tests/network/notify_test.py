@@ -70,7 +70,7 @@ class Maintenance(HubCase):
         ops = receiver_on(self, [ctl], 9001, "ops", "--after", "2s")
         monitor = receiver_on(self, [ctl], 9002, "monitor", "--heartbeat", "1s")
 
-        job = ctl.json("reboot", "--node", "dmz", "--allow-outage", "--yes", "--detach", "--timeout", "20s")["job_id"]
+        job = ctl.json("reboot", "--node", "dmz", "--accept", "cluster", "--yes", "--detach", "--timeout", "20s")["job_id"]
         until((dmz.root / "run/reboot").exists, lambda: ctl.ran("jobs", "show", job))
         dmz.stop()
         failure = ops.wait("failed", job_id=job)

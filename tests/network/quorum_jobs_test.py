@@ -43,9 +43,11 @@ class QuorumJobs(QuorumCase):
         self.ended(other, retry["job_id"])
         self.assertEqual(other.run("jobs", "attach", self.ended(other, with_secret)).count("| *** 7"), 2)
         self.assertEqual(request(other, "POST", "/jobs", body).json["job_id"], first)
-        plan = request(other, "POST", "/jobs", {"reboot": {}, "batch": "100%", "dry_run": True}).json
+        reboot = {"reboot": {}, "batch": "100%", "dry_run": True, "select": {"nodes": ["*"]}}
+        self.assertRegex(request(other, "POST", "/jobs", reboot).json["detail"], "no majority.*--accept cluster$")
+        plan = request(other, "POST", "/jobs", reboot | {"accept": ["cluster"]}).json
         self.assertEqual(plan["batches"], [["web"], [self.others(keeper)[1].name], [other.name]])
-        self.assertIn("no majority", plan["warnings"][0])
+        self.assertIn("no majority", plan["notes"][0])
 
         keeper.start("coordinator")
         self.wait_for_all()

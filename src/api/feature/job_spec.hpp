@@ -16,6 +16,7 @@
 #include "fleet/fan_out.hpp"
 #include "model/audit_event.hpp"
 #include "model/documents/document.hpp"
+#include "model/risk.hpp"
 
 namespace p2p {
 
@@ -29,6 +30,7 @@ struct CommandJob {
   bool has_input = false;
   std::vector<std::string> vars{};       ///< names of stored variables for its environment
   std::optional<std::string> service{};  ///< in whose environment it runs; excludes `account`
+  bool has_pipefail = false;             ///< of a runbook: a pipeline fails if one of its commands does
 };
 
 struct RebootJob {
@@ -72,10 +74,11 @@ struct ConfigJob {
 
 /// The runbook from which a job is made. A submitter sets only the first two members.
 struct RunbookUse {
-  std::string name{};    ///< empty: none
-  Value params{};        ///< an object of strings
-  std::string digest{};  ///< changes when the runbook's job is edited
-  Value select{};        ///< the runbook's own selection, which JobSpec::select narrows; not saved
+  std::string name{};         ///< empty: none
+  Value params{};             ///< an object of strings
+  std::string digest{};       ///< changes when the runbook's job is edited
+  Value select{};             ///< the runbook's own selection, which JobSpec::select narrows; not saved
+  bool is_inherited = false;  ///< see StoredRunbook::is_inherited; not saved
 };
 
 /// What is left unset gets the default of the job's kind.
@@ -92,12 +95,13 @@ struct JobSpec {
   std::string name{};                                         ///< for lists
   std::string retry_of{};                                     ///< the id of the first attempt
   bool is_dry_run = false;
-  bool is_attached = false;       ///< further machines start only while someone follows the job
-  bool allows_outage = false;     ///< overrides the checks of the restart rule
-  bool is_forced = false;         ///< overrides each machine's own checks before a restart
-  bool waits_for_jobs = false;    ///< a machine restarts only when that ends no other job
-  bool keeps_available = false;   ///< and only when every service keeps a ready copy
-  bool ignores_services = false;  ///< nothing waits for services, before a restart or after it
+  bool is_attached = false;      ///< further machines start only while someone follows the job
+  Acceptance accept{};           ///< `cluster` also overrides the restart rule
+  bool is_forced = false;        ///< overrides each machine's own checks before a restart
+  bool waits_for_jobs = false;   ///< a machine restarts only when that ends no other job
+  bool keeps_available = false;  ///< withdraws what an upgrade, a runbook or an earlier attempt accepts
+  bool ignores_services =
+      false;            ///< it waits neither to avoid an accepted outage, nor for services to return
   Value spelled_out{};  ///< members of the request with an empty value, which clients expect to read back
   /// If it has a name, the runbook replaces the work and the pace.
   RunbookUse runbook{};

@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "base/json/json.hpp"
+#include "jobs/kinds/pipefail.hpp"
 #include "jobs/output/job_reading.hpp"
 #include "jobs/running/job_failure.hpp"
 #include "model/rights.hpp"
@@ -483,7 +484,9 @@ JobSummaries Jobs::list(const Caller& caller, const std::string& node) const {
 
 Value Jobs::find(const std::string& job) const { return to_response(run_of(job).summary(true)); }
 
-Value Jobs::request_of(const std::string& job) const { return saved_request(run_of(job).job().spec); }
+Value Jobs::request_of(const std::string& job) const {
+  return saved_request(spec_for_machines(run_of(job).job().spec));
+}
 
 std::shared_ptr<system_service::JobRows> Jobs::read(const std::string& job, system_service::JobQuery query) {
   return std::make_shared<JobReading>(run_of(job).feed(), std::move(query));

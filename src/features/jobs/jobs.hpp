@@ -118,6 +118,7 @@ class Jobs final : public system_service::NodeJobs {
 
   /// As JobSubmitter::machines_in_maintenance.
   [[nodiscard]] std::vector<std::string> machines_in_maintenance();
+  [[nodiscard]] RestartingNodes restarting(const std::string& except_job);
 
   /// All of them, or only her own for a caller whom a rule has admitted.
   [[nodiscard]] JobSummaries list(const Caller& caller = {}, const std::string& node = {}) const;
@@ -161,7 +162,6 @@ class Jobs final : public system_service::NodeJobs {
   void later(std::function<void()> action);
   [[nodiscard]] JobRun& run_of(const std::string& job) const;
   [[nodiscard]] std::string new_id();
-  [[nodiscard]] RestartingNodes restarting(const std::string& except_job);
   [[nodiscard]] std::vector<std::shared_ptr<const JobRecord>> reserved() const;
   void tell_end(const std::string& job, Result<JobSummary> ended);
 

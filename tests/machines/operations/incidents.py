@@ -70,15 +70,17 @@ def patch(company, names, options=""):
 
 
 def patch_the_redundant_machines(company, _):
-    printed = patch(company, [name for name in company.nodes if not name.startswith("db-")], "--batch 50% --keep-available")
+    printed = patch(company, [name for name in company.nodes if not name.startswith("db-")], "--batch 50%")
     for service in "nginx_healer", "shop_worker":   # no request would notice that their only copy was down
         assert f"moved the copy of {service}" in printed and f"{service} cannot move" not in printed, service
 
 
 def patch_with_an_outage(company, ledger, name, services, streams):
-    plan = company.enter(f"p2p_admin reboot --node {name} --dry-run")
+    refusal = company.enter(f"p2p_admin reboot --node {name} --dry-run", code=1)
+    accept = re.search(r"--accept outage:\S+", refusal)[0]
+    plan = company.enter(f"p2p_admin reboot --node {name} {accept} --dry-run")
     with ledger.outage_of(*streams):
-        result = patch(company, [name])
+        result = patch(company, [name], accept)
     for service in services:
         assert all(f"{service}: no ready copy" in printed for printed in (plan, result)), service
 

@@ -6,6 +6,7 @@
 
 #include "auth/policy.hpp"
 #include "fleet/availability.hpp"
+#include "jobs/kinds/pipefail.hpp"
 #include "jobs/planning/service_nodes.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/running/remote_command.hpp"
@@ -24,13 +25,19 @@ JobTraits traits_of(const JobSpec& spec) {
   JobTraits traits = kind_of(spec).traits(spec);
   if (spec.waits_for_jobs)
     traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, patch_level);
-  if (spec.keeps_available)
+  if (spec.keeps_available || (traits.reboots && !spec.accept.covers(Risk::Kind::outage)))
     traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, readiness_level);
   if (spec.runbook.name.empty()) return traits;
   traits.right = {.action = Action::runbook, .object = spec.runbook.name};
   traits.has_rivals = spec.batch.has_value();
   traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, runbooks_level);
   return traits;
+}
+
+Acceptance accepted_by(const JobSpec& spec) {
+  Acceptance accepted = spec.accept;
+  if (!kind_of(spec).traits(spec).reboots && !spec.keeps_available) accepted.add(Risk::Kind::outage);
+  return accepted;
 }
 
 Result<void> check_command_scopes(const Caller& caller) {
@@ -74,7 +81,7 @@ Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
       {"as", "user"}, {"stdin", "input"}, {"in", "service"}};
   Value params{{"job", job.id}}, request = Value::object();
   if (job.spec.timeout) params.set("timeout_ms", job.spec.timeout->count());
-  write(job.spec, request);
+  write(spec_for_machines(job.spec), request);
   for (auto& [member, value] : request.make_object()) {
     // The audit log of the job's own node has the text already, with the start of the job.
     if (node.id == job.node_id && std::ranges::count(texts, member) > 0) continue;

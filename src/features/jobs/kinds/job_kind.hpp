@@ -131,6 +131,8 @@ class JobKind {
 [[nodiscard]] std::span<const JobKind* const> job_kinds();
 [[nodiscard]] inline const JobKind& kind_of(const JobSpec& spec) { return *job_kinds()[spec.work.index()]; }
 [[nodiscard]] JobTraits traits_of(const JobSpec& spec);
+/// `accept`, and the outages that an upgrade causes by restarting nodes, since its user has asked for those restarts.
+[[nodiscard]] Acceptance accepted_by(const JobSpec& spec);
 
 /// forbidden if the scopes of the caller's token permit no shell commands.
 [[nodiscard]] Result<void> check_command_scopes(const Caller& caller);

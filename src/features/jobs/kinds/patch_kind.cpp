@@ -47,7 +47,7 @@ class PatchKind final : public JobKind {
     PatchJob& patch = std::get<PatchJob>(spec.work);
     if (patch.preview) {
       patch = {.security = patch.security, .preview = true};
-      spec.is_forced = spec.waits_for_jobs = spec.keeps_available = spec.ignores_services = false;
+      spec.is_forced = spec.waits_for_jobs = spec.ignores_services = false;
     } else {
       spec.batch = spec.batch.value_or(Batch{.number = 10, .percent = true});
       spec.max_failures = spec.max_failures.value_or(Batch{0});

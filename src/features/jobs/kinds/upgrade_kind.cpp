@@ -82,7 +82,7 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
 
   /// Beyond the restart rule: a new version may not start, and a coordinator that is off cannot step in.
   Result<void> check_coordinators() {
-    if (!replaces_program(upgrade()) || result_.spec.allows_outage) return {};
+    if (!replaces_program(upgrade())) return {};
     std::string stopped;
     bool restarts_one = false;
     for (const std::string& id : machines_.central()) {
@@ -93,11 +93,14 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
         restarts_one = true;
     }
     if (stopped.empty() || !restarts_one) return {};
-    return fail(Errc::conflict,
-                "the coordinator " + stopped + " is off, so no other one may restart; nothing was changed",
-                Value{{"hint",
-                       "start or remove it, select only nodes on machines without a coordinator, or add "
-                       "--allow-outage"}});
+    Result<void> allowed =
+        result_.spec.accept.check({{.kind = Risk::Kind::cluster,
+                                    .text = "the coordinator " + stopped +
+                                            " is off, so it could not step in while another one restarts"}});
+    if (!allowed)
+      allowed.error().with("hint",
+                           "start or remove it, or select only nodes on machines without a coordinator");
+    return allowed;
   }
 
   /// Machines that are off check themselves when they return.

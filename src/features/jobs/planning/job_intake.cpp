@@ -7,6 +7,7 @@
 
 #include "base/json/json.hpp"
 #include "base/secrets/digest.hpp"
+#include "feature/retagging.hpp"
 #include "fleet/broadcast_options.hpp"
 #include "jobs/planning/job_obstacles.hpp"
 #include "jobs/planning/service_nodes.hpp"
@@ -113,6 +114,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
       remarks_.add_to(*result);
     } else {
       remarks_.is_repeated = false;
+      remarks_.notes.reset();
       for (const Value details = to_response(remarks_); const auto& [member, value] : details.as_object())
         result.error().with(member, value);
     }
@@ -216,12 +218,10 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
     Result<JobRecord> job = authorised_plan();
     if (!job) return finish(fail(job.error()));
     if (kind_of(spec_).needs_preparation(spec_)) return prepare(*job);
-    if (traits_of(spec_).restarts_nodes && parts_.survey && !copies_) return survey_services();
-    if (traits_of(spec_).restarts_nodes && copies_) {
-      spread_copies(*job, *copies_);
-      for (std::string& warning : service_warnings(*job, jobs_.machines(), *copies_))
-        warn_once(std::move(warning));
-    }
+    if ((traits_of(spec_).restarts_nodes || changes_tags()) && parts_.survey && !copies_)
+      return survey_services();
+    if (auto allowed = traits_of(spec_).restarts_nodes ? judge_restarts(*job) : judge_tags(*job); !allowed)
+      return finish(fail(allowed.error()));
     std::ranges::move(plan_warnings(*job, jobs_.machines()), std::back_inserter(warnings_));
     if (spec_.is_dry_run) return finish_dry_run(*job);
     if (auto admitted = origin_.admit ? origin_.admit() : Result<void>(); !admitted)
@@ -235,6 +235,44 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
       then([this] { claim_key(); })(spec_.runbook.name.empty() ? kind_of(spec_).check_rivals(spec_, others)
                                                                : check_runbook_batch(*reserved_, others));
     }));
+  }
+
+  [[nodiscard]] bool changes_tags() const {
+    const auto* const settings = std::get_if<ConfigJob>(&spec_.work);
+    return settings != nullptr && changes_node_tags(settings->changes);
+  }
+
+  /// A machine with other tags may leave the selection of a service.
+  [[nodiscard]] Result<void> judge_tags(const JobRecord& job) {
+    if (!changes_tags() || !copies_) return {};
+    return spec_.accept.check(retagging_risks(*copies_, jobs_.read_machines(), job.node_ids(),
+                                              std::get<ConfigJob>(spec_.work).changes));
+  }
+
+  /// Each machine is judged again when its turn comes.
+  [[nodiscard]] Result<void> judge_restarts(JobRecord& job) {
+    const RestartingNodes restarting = jobs_.restarting({});
+    const JobMachines& machines = jobs_.machines();
+    Risks risks = cluster_risks(job, machines, restarting);
+    std::vector<std::string> notes;
+    if (copies_) {
+      spread_copies(job, *copies_);
+      ServiceEffects effects = service_effects(job, machines, *copies_, restarting);
+      std::ranges::move(effects.risks, std::back_inserter(risks));
+      for (std::string& warning : effects.warnings) warn_once(std::move(warning));
+      notes = std::move(effects.notes);
+    }
+    const Acceptance accepted = accepted_by(spec_);
+    for (const Risk& risk : risks) {
+      if (accepted.covers(risk.kind, risk.subject)) {
+        if (std::ranges::count(notes, risk.text) == 0) notes.push_back(risk.text);
+      } else if (spec_.runbook.is_inherited) {
+        warn_once(risk.text + "; that restart will be refused");
+      }
+    }
+    if (!notes.empty()) remarks_.notes = std::move(notes);
+    // A runbook of release 1.5.0 still patches the machines before the one that it must not restart.
+    return spec_.runbook.is_inherited ? Result<void>() : accepted.check(risks);
   }
 
   /// The caller is checked first, so that errors tell others nothing about the service.
@@ -487,8 +525,8 @@ void JobIntake::submit(JobSpec spec, JobOrigin origin, NodeDone done) {
 Result<JobSpec> JobIntake::from_runbook(const JobSpec& request, const CallerPtr& by) const {
   if (auto admitted = parts_.peers.rights().admit(by, traits_of(request).right, {}); !admitted)
     return fail(admitted.error());
-  if (by->role != Role::admin && (request.is_forced || request.allows_outage))
-    return fail(Errc::forbidden, "force, allow_outage: overriding a runbook requires the admin role",
+  if (by->role != Role::admin && (request.is_forced || !request.accept.empty()))
+    return fail(Errc::forbidden, "force, accept: overriding a runbook requires the admin role",
                 Value{{"reason", "role"}});
   Result<JobSpec> spec = parts_.expand_runbook(request);
   // The first attempt may have changed the facts by which the machines were selected.

@@ -25,8 +25,9 @@ struct JobRetryOptions {
   std::optional<std::vector<std::string>> among{};  ///< the nodes of the plan that the user has confirmed
   Value env{};
   bool includes_unknown = false, has_input = false;
-  bool is_dry_run = false, is_attached = false, allows_outage = false, is_forced = false;
+  bool is_dry_run = false, is_attached = false, is_forced = false;
   bool keeps_available = false, ignores_services = false;  ///< with neither, the job keeps its own
+  Acceptance accept{};                                     ///< in addition to the job's own
 
   [[nodiscard]] static Result<JobRetryOptions> read(const Value& body);
 };

@@ -80,7 +80,7 @@ struct TestKeeper {
                          {},
                          {},
                          {},
-                         std::bind_front(&Runbook::expand, &runbook),
+                         [this](const JobSpec& request) { return runbook.expand(request); },
                          [this](const auto& done) { done(copies); }});
     jobs->resume();
   }
@@ -563,7 +563,9 @@ TEST(JobIntake, each_schedule_has_its_own_history_and_the_job_of_a_notification_
 
 TEST(JobIntake, a_machine_is_in_maintenance_only_during_its_reboot) {
   TestKeeper keeper;
-  ASSERT_TRUE(keeper.submit({.work = RebootJob(), .allows_outage = true}));
+  JobSpec reboot{.work = RebootJob()};
+  reboot.accept.add(Risk::Kind::cluster);
+  ASSERT_TRUE(keeper.submit(reboot));
   EXPECT_THAT(keeper.jobs->machines_in_maintenance(), testing::ElementsAre("web-1"));
   keeper.succeed();
   ASSERT_TRUE(keeper.submit(trim_disks));

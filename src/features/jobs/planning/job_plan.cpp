@@ -101,10 +101,6 @@ std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& 
         names_text(older, 10) +
         ": the earlier release there restarts without checking for locks, other jobs and invalid settings" +
         (traits_of(job.spec).reboots_if_needed_now ? ", and only if /run/reboot-required exists" : ""));
-  if (job.spec.allows_outage) return warnings;
-  for (const JobNode& node : job.nodes)
-    if (const auto obstacle = node.has_ended() ? std::nullopt : obstacle_to_restart(node.id, machines, {}))
-      warnings.push_back(node.id + " will not restart while " + obstacle->why + "; " + obstacle->remedy);
   return warnings;
 }
 

@@ -25,7 +25,7 @@ namespace p2p {
 /// The job before its start, without id, time and caller.
 [[nodiscard]] JobRecord plan_job(JobSpec spec, const std::vector<std::string>& nodes,
                                  const JobMachines& machines);
-/// What would hold up its machines if their turn were now, or keep another coordinator from continuing it.
+/// What the job lacks because a machine or a coordinator runs an earlier release.
 [[nodiscard]] std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& machines);
 /// The response to a dry run. Its `batches` are how the machines would start if each took equally long.
 [[nodiscard]] JobPlan plan_document(const JobRecord& job);

@@ -111,7 +111,7 @@ TEST(JobPlan, on_random_fleets_a_job_runs_as_planned_and_central_machines_restar
     const JobMachines machines = fleet_of(ids, off);
     std::erase_if(ids, [&](const std::string& id) { return id != "w1" && random() % 5 == 0; });
     std::ranges::shuffle(ids, random);
-    Value body{{"batch", std::to_string(1 + random() % 100) + '%'}, {"allow_outage", true}};
+    Value body{{"batch", std::to_string(1 + random() % 100) + '%'}, {"accept", "cluster"}};
     const Result<JobSpec> spec = seed % 3 == 0   ? read_job_spec(body.set("command", "true"))
                                  : seed % 3 == 1 ? read_job_spec(body.set("reboot", Value::object()))
                                                  : UpgradeScene().prepare(body, ids, machines);

@@ -22,7 +22,8 @@ constexpr std::size_t max_job_name = 255;
 /// The last kind whose first member the request has; else the first kind.
 Result<const JobKind*> kind_of_request(const Value& body) {
   std::vector<std::string_view> known{"name",  "key",       "attached",       "allow_outage",
-                                      "force", "wait_jobs", "keep_available", "ignore_services"};
+                                      "force", "wait_jobs", "keep_available", "ignore_services",
+                                      "accept"};
   known.insert(known.end(), saved_members.begin(), saved_members.end());
   const JobKind* chosen = job_kinds().front();
   for (const JobKind* kind : job_kinds()) {
@@ -54,7 +55,7 @@ Result<void> read_pace(const Value& body, JobSpec& spec) {
   spec.wait_offline = time_in(body["wait_offline_ms"]);
   spec.time_to_return = time_in(body["time_to_return_ms"]);
   if (auto read = read_job_flag(body, "attached", spec.is_attached); !read) return read;
-  if (auto read = read_job_flag(body, "allow_outage", spec.allows_outage); !read) return read;
+  if (auto read = read_job_acceptance(body, spec.accept); !read) return read;
   if (auto read = read_job_flag(body, "force", spec.is_forced); !read) return read;
   if (auto read = read_job_flag(body, "wait_jobs", spec.waits_for_jobs); !read) return read;
   if (auto read = read_job_flag(body, "keep_available", spec.keeps_available); !read) return read;
@@ -86,8 +87,8 @@ Value spelled_out_members(const Value& body) {
 }
 
 Result<JobSpec> read_runbook_request(const Value& body) {
-  constexpr std::array<std::string_view, 7> members{"runbook",  "params", "select",        "dry_run",
-                                                    "attached", "key",    "keep_available"};
+  constexpr std::array<std::string_view, 8> members{"runbook",  "params", "select", "dry_run",
+                                                    "attached", "key",    "accept", "keep_available"};
   for (const auto& [member, value] : body.as_object())
     if (!value.is_null() && std::ranges::count(members, member) == 0)
       return invalid_job(member.substr(0, 64) +
@@ -126,13 +127,13 @@ Result<void> complete_job_spec(JobSpec& spec) {
   if ((spec.is_forced || spec.waits_for_jobs) && !traits_of(spec).restarts_nodes)
     return invalid_job(
         "force (--force), wait_jobs (--wait-jobs): only valid for a job that reboots or upgrades");
-  if ((spec.keeps_available || spec.ignores_services) && !traits_of(spec).restarts_nodes)
-    return invalid_job(
-        "keep_available (--keep-available), ignore_services (--ignore-services): only valid for a job that "
-        "reboots or upgrades");
-  if (spec.keeps_available && spec.ignores_services)
-    return invalid_job(
-        "keep_available (--keep-available): cannot be combined with ignore_services (--ignore-services)");
+  if (!traits_of(spec).restarts_nodes) {
+    if (spec.ignores_services)
+      return invalid_job(
+          "ignore_services (--ignore-services): only valid for a job that reboots or upgrades");
+    if (!std::holds_alternative<ConfigJob>(spec.work)) spec.accept = {};
+    spec.keeps_available = false;
+  }
   if (spec.first.size() > max_first_nodes) return invalid_job("first: expected a list of up to 64 node ids");
   if (spec.retry_of.size() > max_job_name) return invalid_job("retry_of: expected the id of a job");
   if (spec.name.size() > max_job_name) return invalid_job("name: longer than 255 bytes");
@@ -204,6 +205,16 @@ Result<void> read_job_flag(const Value& object, const std::string& member, bool&
   if (value.is_null()) return {};
   if (value.kind() != Value::Kind::boolean) return invalid_job(member + ": expected true or false");
   to = value.as_bool();
+  return {};
+}
+
+Result<void> read_job_acceptance(const Value& object, Acceptance& to) {
+  Result<Acceptance> accepted = Acceptance::read(object["accept"]);
+  if (!accepted) return fail(accepted.error());
+  to = *std::move(accepted);
+  bool allows_outage = false;
+  if (auto read = read_job_flag(object, "allow_outage", allows_outage); !read) return read;
+  if (allows_outage) to.add(Risk::Kind::cluster);
   return {};
 }
 

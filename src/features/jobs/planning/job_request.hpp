@@ -40,6 +40,8 @@ namespace p2p {
 [[nodiscard]] Result<void> read_job_flag(const Value& object, const std::string& member, bool& to);
 [[nodiscard]] Result<void> read_job_texts(const Value& object, const std::string& member,
                                           std::vector<std::string>& to);
+/// `accept`, and `allow_outage`, which is how release 1.5.0 stores and sends the acceptance of `cluster`.
+[[nodiscard]] Result<void> read_job_acceptance(const Value& object, Acceptance& to);
 /// Another type than a whole number gives a negative time, which every check refuses.
 [[nodiscard]] std::optional<std::chrono::milliseconds> time_in(const Value& value);
 

@@ -10,7 +10,7 @@ namespace p2p {
 namespace {
 
 /// The job's own spec, with what is never stored and what applies to one attempt only.
-Result<JobSpec> spec_for_retry(const JobRecord& job, const JobRetryOptions& options) {
+Result<JobSpec> spec_for_retry(const JobRecord& job, const JobRetryOptions& options, Role role) {
   JobSpec spec = job.spec;
   if (options.has_input != traits_of(spec).has_input && (options.has_input || !options.is_dry_run))
     return invalid_job(options.has_input
@@ -25,7 +25,9 @@ Result<JobSpec> spec_for_retry(const JobRecord& job, const JobRetryOptions& opti
   spec.retry_of = job.first_attempt();
   spec.is_dry_run = options.is_dry_run;
   spec.is_attached = options.is_attached;
-  spec.allows_outage = options.allows_outage;
+  // What a runbook accepts is added when it is expanded.
+  if (options.keeps_available || (!spec.runbook.name.empty() && role != Role::admin)) spec.accept = {};
+  spec.accept.add(options.accept);
   spec.is_forced = options.is_forced;
   if (spec.is_forced) spec.waits_for_jobs = false;
   if (options.keeps_available || options.ignores_services) {
@@ -49,9 +51,9 @@ std::vector<std::string> chosen_for_retry(const RetryNodes& known, const JobRetr
 }  // namespace
 
 Result<JobRetryOptions> JobRetryOptions::read(const Value& body) {
-  constexpr std::array<std::string_view, 10> members{
-      "dry_run", "unknown", "stdin", "attached",       "allow_outage",
-      "env",     "nodes",   "force", "keep_available", "ignore_services"};
+  constexpr std::array<std::string_view, 11> members{
+      "dry_run", "unknown", "stdin",          "attached",        "allow_outage", "env",
+      "nodes",   "force",   "keep_available", "ignore_services", "accept"};
   if (auto known = check_known_members(body, members); !known) return fail(known.error());
   JobRetryOptions options{.env = body["env"]};
   if (!options.env.is_null() && !options.env.is_object()) return invalid_job("env: expected an object");
@@ -59,12 +61,14 @@ Result<JobRetryOptions> JobRetryOptions::read(const Value& body) {
                                      {"unknown", &options.includes_unknown},
                                      {"stdin", &options.has_input},
                                      {"attached", &options.is_attached},
-                                     {"allow_outage", &options.allows_outage},
                                      {"force", &options.is_forced},
                                      {"keep_available", &options.keeps_available},
                                      {"ignore_services", &options.ignores_services}})
     if (auto valid = read_job_flag(body, member, *flag); !valid) return fail(valid.error());
-  if (body["nodes"].is_null()) return options;
+  if (auto valid = read_job_acceptance(body, options.accept); !valid) return fail(valid.error());
+  if (body.find("nodes") == nullptr) return options;
+  if (body["nodes"].is_null())
+    return invalid_job("nodes: is null; give a list, or leave it out to retry on all machines");
   if (auto valid = read_job_texts(body, "nodes", options.among.emplace()); !valid) return fail(valid.error());
   return options;
 }
@@ -94,7 +98,7 @@ void JobIntake::retry(const std::string& id, const JobRetryOptions& options, Job
   if (options.ignores_services && !job->spec.runbook.name.empty() && origin.by->role != Role::admin)
     return done(fail(Errc::forbidden, "ignore_services: overriding a runbook requires the admin role",
                      Value{{"reason", "role"}}));
-  Result<JobSpec> spec = spec_for_retry(*job, options);
+  Result<JobSpec> spec = spec_for_retry(*job, options, origin.by->role);
   if (!spec) return done(fail(spec.error()));
   spec->select = selection_of(nodes);
   start(*std::move(spec), std::move(nodes), std::move(origin),

@@ -87,6 +87,26 @@ void add_restart(const std::string& id, bool reboots, const JobMachines& machine
       reboots && (change.drained.contains(now.only_writer) || change.stopped.contains(now.only_writer));
 }
 
+/// A machine waits for these before it restarts.
+void count_returning_copies_as_ready(Availability& now, const RestartingNodes& restarting) {
+  for (ServiceCopies& service : now.services)
+    for (KnownCopy& copy : service.copies)
+      if (restarting.contains(copy.node))
+        copy = {.node = copy.node, .has_data = copy.has_data};
+      else if (copy.state == KnownCopy::State::starting)
+        copy.state = KnownCopy::State::ready;
+}
+
+/// Release 1.5.0 accepts all outages or none, both when it drains its machine and when it continues a job.
+bool can_accept_by_service(const JobRecord& job, const JobMachines& machines) {
+  const auto is_older = [&](const std::string& id) {
+    return machines[id].is_up && machines[id].protocol_level < safe_defaults_level;
+  };
+  const auto is_older_voter = [&](const auto& voter) { return is_older(voter.first); };
+  return std::ranges::none_of(job.nodes, is_older, &JobNode::id) &&
+         std::ranges::none_of(machines.voters(), is_older_voter);
+}
+
 }  // namespace
 
 void spread_copies(JobRecord& job, const Availability& now) {
@@ -116,16 +136,18 @@ void keep_coordinators_for_last(JobSpec& spec, const JobMachines& machines, cons
 }
 
 bool is_one_batch(const JobRecord& job) {
-  return !job.spec.keeps_available && job.batch_size() >= job.reachable_count();
+  return accepted_by(job.spec).covers(Risk::Kind::outage) && job.batch_size() >= job.reachable_count();
 }
 
-std::vector<std::string> service_warnings(const JobRecord& job, const JobMachines& machines,
-                                          Availability now) {
+ServiceEffects service_effects(const JobRecord& job, const JobMachines& machines, Availability now,
+                               const RestartingNodes& restarting) {
   const bool reboots = traits_of(job.spec).reboots;
+  const bool accepts_all = accepted_by(job.spec).covers(Risk::Kind::outage);
   if (!reboots)
     std::erase_if(now.services, [](const ServiceCopies& service) { return service.outlives_nodes; });
   // Unless they are told not to, the machines of a batch wait for each other's last copies.
-  const std::size_t at_once = is_one_batch(job) || job.spec.ignores_services ? job.batch_size() : 1;
+  const std::size_t at_once =
+      is_one_batch(job) || (accepts_all && job.spec.ignores_services) ? job.batch_size() : 1;
   std::vector<Disruption> turns;
   Disruption whole;
   std::size_t batched = 0, open_batch = 0, largest = 0;
@@ -137,23 +159,30 @@ std::vector<std::string> service_warnings(const JobRecord& job, const JobMachine
     Disruption& turn = is_alone ? turns.back() : turns[open_batch];
     add_restart(node.id, reboots, machines, now, turn);
     // An earlier release would reboot even if its copy could not move.
-    if (job.spec.keeps_available && node.protocol_level < readiness_level) turn.stopped.insert(node.id);
+    if (!accepts_all && node.protocol_level < readiness_level) turn.stopped.insert(node.id);
     whole.stopped.insert(node.id);
     largest = std::max(largest, turn.drained.size() + turn.stopped.size());
   }
-  std::vector<std::string> warnings = doubts_about(now, losses_of(now, whole));
+  ServiceEffects effects{.warnings = doubts_about(now, losses_of(now, whole))};
   if (reboots)
-    std::ranges::move(left_data_warnings(now, {.drained = whole.stopped}), std::back_inserter(warnings));
+    std::ranges::move(left_data_warnings(now, {.drained = whole.stopped}),
+                      std::back_inserter(effects.warnings));
+  count_returning_copies_as_ready(now, restarting);
   std::erase_if(now.services, [&](const ServiceCopies& service) {
     return std::cmp_greater(std::ranges::count_if(service.copies, &KnownCopy::serves), largest);
   });
   for (const Disruption& turn : turns)
     for (const ServiceLoss& loss : losses_of(now, turn))
-      if (loss.remaining == 0)
-        warnings.push_back(loss.text() + (loss.is_outage() && job.spec.keeps_available
-                                              ? "; --keep-available will refuse that"
-                                              : ""));
-  return warnings;
+      if (loss.is_outage())
+        effects.risks.push_back(loss.risk());
+      else if (loss.remaining == 0)
+        effects.notes.push_back(loss.text());
+  if (accepts_all || can_accept_by_service(job, machines)) return effects;
+  for (Risk& risk : effects.risks) {
+    risk.subject.clear();
+    risk.text += " (a node of an earlier release cannot accept that for one service alone)";
+  }
+  return effects;
 }
 
 void expect_same_services(const JobRecord& earlier, JobRecord& retry) {

@@ -6,6 +6,7 @@
 
 #include "fleet/availability.hpp"
 #include "jobs/planning/job_machines.hpp"
+#include "jobs/restarts/restart_rule.hpp"
 #include "jobs/saved/job.hpp"
 
 namespace p2p {
@@ -16,11 +17,17 @@ void spread_copies(JobRecord& job, const Availability& now);
 /// In a downgrade, the coordinators must still protect the services while the other machines restart.
 void keep_coordinators_for_last(JobSpec& spec, const JobMachines& machines, const Availability& now);
 
-/// Whether the user has asked for all machines at once, so that they do not wait for each other's services.
+/// Whether the user has asked for all machines at once, and accepts every outage, so that they do not wait for each other.
 [[nodiscard]] bool is_one_batch(const JobRecord& job);
 
-[[nodiscard]] std::vector<std::string> service_warnings(const JobRecord& job, const JobMachines& machines,
-                                                        Availability now);
+struct ServiceEffects {
+  Risks risks{};
+  std::vector<std::string> notes{};     ///< about last copies that move
+  std::vector<std::string> warnings{};  ///< about unknown copies, and data that stays behind
+};
+/// If each machine's turn were now, and the copies that are starting, or that other jobs are restarting, were ready.
+[[nodiscard]] ServiceEffects service_effects(const JobRecord& job, const JobMachines& machines,
+                                             Availability now, const RestartingNodes& restarting = {});
 
 /// A machine that failed because a service stayed down must not succeed in a retry because that service is already down.
 void expect_same_services(const JobRecord& earlier, JobRecord& retry);

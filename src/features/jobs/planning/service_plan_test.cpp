@@ -4,6 +4,7 @@
 
 #include "jobs/planning/job_plan.hpp"
 #include "jobs/running/service_guard.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -15,15 +16,24 @@ class RestartWithServices : public testing::Test {
     copies_.services.push_back({service});
     for (const char node : nodes) copies_.services.back().copies.push_back({std::string(1, node)});
   }
-  std::string plan(const Value& batch) {
-    job_ = plan_job(read_job_spec(Value{{"reboot", Value::object()}, {"batch", batch}}).value(),
-                    {"a", "b", "c", "d", "e", "f"}, {});
+  std::string plan(const Value& batch, const Value& accept = {}) {
+    job_ = plan_job(
+        read_job_spec(Value{{"reboot", Value::object()}, {"batch", batch}, {"accept", accept}}).value(),
+        {"a", "b", "c", "d", "e", "f"}, {});
+    for (JobNode& node : job_.nodes) node.protocol_level = protocol_level;
     spread_copies(job_, copies_);
     std::string order;
     for (const JobNode& node : job_.nodes) order += node.id;
     return order;
   }
-  [[nodiscard]] std::vector<std::string> warnings() const { return service_warnings(job_, {}, copies_); }
+  [[nodiscard]] std::vector<std::string> warnings() const {
+    return service_effects(job_, {}, copies_).warnings;
+  }
+  [[nodiscard]] std::string risks(const JobMachines& machines = {}) const {
+    std::string names;
+    for (const Risk& risk : service_effects(job_, machines, copies_).risks) names += risk.name() + ' ';
+    return names;
+  }
 
   Availability copies_;
   JobRecord job_;
@@ -56,13 +66,42 @@ TEST_F(RestartWithServices, a_rollback_takes_the_coordinator_last_if_there_are_s
 
 TEST_F(RestartWithServices, the_plan_names_outages_and_what_it_cannot_check) {
   deploy("shop", "ab");
-  plan("100%");
-  EXPECT_THAT(warnings(), testing::ElementsAre("shop: no ready copy remains without a, b"));
   copies_.services[0].copies[0].is_unchecked = true;
   copies_.services[0].copies[1].state = KnownCopy::State::unready;
   plan("50%");
-  EXPECT_THAT(warnings(), testing::ElementsAre(testing::HasSubstr("cannot be checked on the earlier release"),
-                                               "shop: no ready copy remains without a"));
+  EXPECT_THAT(warnings(),
+              testing::ElementsAre(testing::HasSubstr("cannot be checked on the earlier release")));
+  EXPECT_EQ(risks(), "outage:shop ");
+}
+
+TEST_F(RestartWithServices, machines_of_one_batch_wait_for_each_other_unless_every_outage_is_accepted) {
+  deploy("shop", "ab");
+  deploy("db", "c");
+  plan("100%", "outage:db");
+  EXPECT_EQ(risks(), "outage:db ");
+  plan("100%", "outage");
+  EXPECT_EQ(risks(), "outage:shop outage:db ");
+}
+
+TEST_F(RestartWithServices, a_copy_that_is_starting_is_waited_for) {
+  deploy("shop", "ab");
+  copies_.services[0].copies[1].state = KnownCopy::State::starting;
+  plan(1);
+  EXPECT_EQ(risks(), "");
+}
+
+TEST_F(RestartWithServices, a_machine_that_another_job_restarts_is_waited_for) {
+  deploy("shop", "az");
+  copies_.services[0].copies[1].state = KnownCopy::State::off;
+  plan(1);
+  EXPECT_EQ(risks(), "outage:shop ");
+  EXPECT_THAT(service_effects(job_, {}, copies_, {{"z", "other-job"}}).risks, testing::IsEmpty());
+}
+
+TEST_F(RestartWithServices, a_machine_of_an_earlier_release_needs_the_acceptance_of_every_outage) {
+  deploy("db", "c");
+  plan(1, "outage:db");
+  EXPECT_EQ(risks(JobMachines(NodeRows{{.id = "c", .role = "worker", .status = "alive"}})), "outage ");
 }
 
 TEST_F(RestartWithServices, a_machine_fails_only_for_services_that_were_ready_and_still_belong_there) {

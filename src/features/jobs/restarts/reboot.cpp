@@ -215,7 +215,9 @@ void Reboot::prepare() {
 void Reboot::begin_drain() {
   waiting_since_ = clock_.now();
   if (!machine_.drain_after_moves) return machine_.set_drained(true);
-  machine_.drain_after_moves({RestartOptions::of(record_.restart).policy, time_for_reboot_});
+  const RestartOptions options = RestartOptions::of(record_.restart);
+  machine_.drain_after_moves(
+      {.accept = options.accept, .longest_wait = time_for_reboot_, .is_impatient = options.ignores_services});
 }
 
 /// An operator's drain that still waits for its copies must not be cut short.
@@ -228,9 +230,9 @@ void Reboot::undo_drain() {
 /// The wait for copies on other machines has a time limit of its own.
 bool Reboot::may_stop_services() {
   const NodeDrain::DrainStatus status = machine_.drain_status();
-  if (!status.refusal.empty()) {
+  if (status.refusal) {
     record_.was_drained = false;
-    give_up(status.refusal);
+    give_up(status.refusal->message());
   } else if (!machine_.is_drained()) {  // an operator has resumed the node
     record_.was_drained = false;
     begin_drain();

@@ -6,34 +6,31 @@
 #include <fmt/ranges.h>
 #include <system/text_scan.hpp>
 
+#include "jobs/kinds/job_kind.hpp"
 #include "jobs/output/job_output_rows.hpp"
 #include "jobs/planning/job_request.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
-namespace {
 
-OutagePolicy outage_policy(bool keeps_available, bool ignores_services) {
-  if (keeps_available) return OutagePolicy::refuse;
-  return ignores_services ? OutagePolicy::ignore : OutagePolicy::avoid;
-}
-
-}  // namespace
-
+/// Release 1.5.0 accepts every outage unless it gets `keep_available`, and so do the options that it sends.
 Value RestartOptions::to_value() const {
   Value options{{"force", is_forced}, {"wait_jobs", waits_for_jobs}};
-  if (policy == OutagePolicy::refuse) options.set("keep_available", true);
-  if (policy == OutagePolicy::ignore) options.set("ignore_services", true);
+  if (!accept.covers(Risk::Kind::outage)) options.set("keep_available", true);
+  if (!accept.empty()) options.set("accept", accept.to_value());
+  if (ignores_services) options.set("ignore_services", true);
   return options;
 }
 
 RestartOptions RestartOptions::of(const Value& options) {
   const auto has = [&](const char* member) { return options[member] == Value(true); };
-  return {has("force"), has("wait_jobs"), outage_policy(has("keep_available"), has("ignore_services"))};
+  Acceptance accepted = Acceptance::read(options["accept"]).value_or(Acceptance());
+  if (!has("keep_available")) accepted.add(Risk::Kind::outage);
+  return {has("force"), has("wait_jobs"), has("ignore_services"), std::move(accepted)};
 }
 
 RestartOptions RestartOptions::of(const JobSpec& spec) {
-  return {spec.is_forced, spec.waits_for_jobs, outage_policy(spec.keeps_available, spec.ignores_services)};
+  return {spec.is_forced, spec.waits_for_jobs, spec.ignores_services, accepted_by(spec)};
 }
 
 std::string RestartVerdict::forecast() const {

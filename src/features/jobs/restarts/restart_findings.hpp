@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/result.hpp"
-#include "fleet/reservation.hpp"
+#include "model/risk.hpp"
 
 namespace p2p {
 
@@ -16,8 +16,8 @@ struct JobSpec;
 
 /// The parameter `restart` of system.start_command.
 struct RestartOptions {
-  bool is_forced = false, waits_for_jobs = false;
-  OutagePolicy policy = OutagePolicy::avoid;
+  bool is_forced = false, waits_for_jobs = false, ignores_services = false;
+  Acceptance accept{};
 
   [[nodiscard]] Value to_value() const;
   [[nodiscard]] static RestartOptions of(const Value& options);

@@ -32,7 +32,7 @@ std::optional<StartObstacle> loss_of_majority(const std::string& node, const Job
       fmt::format("its restart would leave {} of {} coordinators, which is no majority{}", remaining,
                   machines.voters().size(),
                   absent.empty() ? "" : fmt::format(" (missing: {})", fmt::join(absent, ", "))),
-      time_to_reconnect, "check `p2p_admin coordinators`, or accept that with --allow-outage"};
+      time_to_reconnect, "check `p2p_admin coordinators`, or repeat with --accept cluster"};
 }
 
 }  // namespace
@@ -98,6 +98,18 @@ std::optional<StartObstacle> OtherRestarts::obstacle_for(const std::string& node
   if (of_central_ && !machines.central_beside(node).empty()) return of_central_;
   if (of_dial_out_ && restarts_hub(node, machines)) return of_dial_out_;
   return machines[node].dials_out ? of_hub_ : std::nullopt;
+}
+
+Risks cluster_risks(const JobRecord& job, const JobMachines& machines, const RestartingNodes& restarting) {
+  const auto is_central = [&](const auto& each) { return !machines.central_beside(each.first).empty(); };
+  if (std::ranges::any_of(restarting, is_central)) return {};
+  Risks risks;
+  for (const JobNode& node : job.nodes) {
+    if (node.has_ended() || node.is_awaited()) continue;
+    if (const std::optional<StartObstacle> loss = loss_of_majority(node.id, machines))
+      risks.push_back({.kind = Risk::Kind::cluster, .text = node.id + ": " + loss->why});
+  }
+  return risks;
 }
 
 std::optional<StartObstacle> obstacle_to_restart(const std::string& node, const JobMachines& machines,

@@ -57,6 +57,11 @@ void order_for_restart(std::vector<JobNode>& nodes, const JobMachines& machines)
 /// A hub that failed because its tunnels stayed away must not succeed in a retry for having none.
 void expect_same_tunnels(const JobRecord& earlier, JobRecord& retry);
 
+/// The restarts that would cost the coordinators' majority now. None while another job restarts a coordinator or hub, since this
+/// job waits for that one to return.
+[[nodiscard]] Risks cluster_risks(const JobRecord& job, const JobMachines& machines,
+                                  const RestartingNodes& restarting);
+
 [[nodiscard]] std::optional<StartObstacle> obstacle_to_restart(const std::string& node,
                                                                const JobMachines& machines,
                                                                const OtherRestarts& others);

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <functional>
 
+#include "bridge/selector_checks.hpp"
 #include "jobs/jobs_feature.hpp"
 #include "jobs/output/job_follow.hpp"
 #include "jobs/routes/job_list.hpp"
@@ -12,7 +13,6 @@
 #include "jobs/saved/job_keepers.hpp"
 #include "service_layer/api_context.hpp"
 #include "service_layer/dry_run.hpp"
-#include "service_layer/lists/empty_selection.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 
 namespace p2p {
@@ -184,6 +184,17 @@ Result<Value> read_job_params(const Query& query) {
   return params.set("format", format);
 }
 
+/// A runbook has its own selection, and a command in a service's environment runs on one machine that has the service.
+Result<void> check_requested_machines(Jobs& jobs, const Value& body) {
+  if (auto valid = check_select_member(body); !valid) return valid;
+  if (body["select"].is_null() && body["runbook"].is_null() && body["in"].is_null())
+    return fail(Errc::invalid_params,
+                R"(select: missing; name the machines, or select all with {"nodes": ["*"]} (--node '*'))",
+                Value{{"reason", "empty_selector"}});
+  const NodeSelector exclusions = exclusions_of(body["select"]);
+  return exclusions.empty() ? Result<void>() : check_exclusions(exclusions, jobs.read_machines());
+}
+
 /// `strict_select` is a condition for this request, and no part of the job.
 Result<JobSpec> read_submission(Jobs& jobs, Value body) {
   bool is_strict = false;
@@ -191,7 +202,9 @@ Result<JobSpec> read_submission(Jobs& jobs, Value body) {
   if (body.is_object())
     std::erase_if(body.make_object(), [](const auto& member) { return member.first == "strict_select"; });
   Result<JobSpec> spec = read_job_spec(body);
-  if (!spec || !is_strict) return spec;
+  if (!spec) return spec;
+  if (auto named = check_requested_machines(jobs, body); !named) return fail(named.error());
+  if (!is_strict) return spec;
   const Value& select = spec->select;
   const Result<NodeSelector> terms = read_selector(
       Value{{"nodes", select["nodes"]}, {"tags", select["tags"]}, {"labels", select["labels"]}});
@@ -222,10 +235,9 @@ void start_job(Jobs& jobs, JobIntake& intake, ApiContext& api, const Request& re
                 {request.caller, text_in((*body)["key"]), make_audit_event(request, {}, {}),
                  [client] { return client->is_gone; }},
                 [&jobs, &api, &exchange, client, follows, params = *params,
-                 warning = empty_selection_warning(*body), copy = copy_request(request)](Result<Value> job) {
+                 copy = copy_request(request)](Result<Value> job) {
                   exchange.set_listener(nullptr);
                   if (!job) return respond_error(api, **copy, exchange, job.error());
-                  add_selection_warning(warning, *job);
                   // The job runs, so the limit of streams must not look like a refusal.
                   if (!follows || client->is_gone || !api.streams.admit(job_streams))
                     return respond_json(api, **copy, exchange, *job);

@@ -57,7 +57,9 @@ constexpr std::array job_option_fields{
         .omit_empty(),
     field<&JobOptions::first>("first", "As in the request").omit_empty(),
     field<&JobOptions::wait_offline>("wait_offline_ms", "As in the request").omit_empty(),
-    field<&JobOptions::allows_outage>("allow_outage", "As in the request").omit_empty(),
+    field<&JobOptions::accept>("accept",
+                               "The risks that the request, its runbook or an earlier attempt accepts")
+        .omit_empty(),
     field<&JobOptions::is_forced>("force", "As in the request").omit_empty(),
     field<&JobOptions::waits_for_jobs>("wait_jobs", "As in the request").omit_empty(),
     field<&JobOptions::keeps_available>("keep_available", "As in the request").omit_empty(),
@@ -116,6 +118,8 @@ constexpr std::array job_remark_fields{
         .omit_empty(),
     field<&JobRemarks::changes>("changes").schema("Differences").omit_empty(),
     field<&JobRemarks::warnings>("warnings", "Only in a plan and in the response to the start").omit_empty(),
+    field<&JobRemarks::notes>("notes", "As `warnings`, for effects that were asked for or accepted")
+        .omit_empty(),
     field<&JobRemarks::left_unknown>(
         "left_unknown",
         "In the response to a retry: the machines left out because the job may have run there")

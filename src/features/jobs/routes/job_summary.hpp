@@ -45,7 +45,8 @@ struct JobOptions {
   std::optional<Value> params{};  ///< RunbookUse::params
   std::vector<std::string> first{};
   std::optional<std::chrono::milliseconds> wait_offline{};
-  bool allows_outage = false, is_forced = false, waits_for_jobs = false;
+  Acceptance accept{};
+  bool is_forced = false, waits_for_jobs = false;
   bool keeps_available = false, ignores_services = false;
 
   static const DocumentType document;
@@ -83,7 +84,7 @@ struct JobObstacle {
 struct JobRemarks {
   FactRemarks facts{};
   bool is_repeated = false;
-  std::optional<std::vector<std::string>> cancelled_jobs{}, secrets{}, warnings{}, left_unknown{};
+  std::optional<std::vector<std::string>> cancelled_jobs{}, secrets{}, warnings{}, notes{}, left_unknown{};
   std::optional<std::vector<JobObstacle>> denied{}, unchecked{};
   std::optional<Value> changes{};
 

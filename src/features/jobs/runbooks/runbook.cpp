@@ -7,6 +7,7 @@
 #include "base/json/json.hpp"
 #include "base/secrets/digest.hpp"
 #include "fleet/broadcast_options.hpp"
+#include "jobs/kinds/job_kind.hpp"
 #include "jobs/planning/job_request.hpp"
 #include "jobs/runbooks/param_pattern.hpp"
 #include "model/documents/fields.hpp"
@@ -96,6 +97,12 @@ Result<void> check_runbook_selection(Value select) {
   return read ? Result<void>() : invalid_job("select: " + read.error().message());
 }
 
+Acceptance without_outages(const Acceptance& accepted) {
+  Acceptance rest;
+  if (accepted.covers(Risk::Kind::cluster)) rest.add(Risk::Kind::cluster);
+  return rest;
+}
+
 }  // namespace
 
 std::unexpected<Error> runbook_error(const std::string& name, const Error& error) {
@@ -165,7 +172,13 @@ Result<void> Runbook::check() const {
   return check_runbook_selection(spec->select);
 }
 
-Result<JobSpec> Runbook::expand(const JobSpec& request) const {
+bool Runbook::reboots_without_keep_available() const {
+  if (job["reboot"].is_null() && job["patch"].is_null()) return false;  // without decoding a script
+  const Result<JobSpec> spec = read_job_spec(job);
+  return spec && traits_of(*spec).reboots && !spec->keeps_available;
+}
+
+Result<JobSpec> Runbook::expand(const JobSpec& request, bool is_inherited) const {
   constexpr std::chrono::minutes time_for_event{5};  // the receiver's later messages wait for this job
   if (is_skipped) return fail(Errc::conflict, description);
   std::string text;
@@ -182,12 +195,15 @@ Result<JobSpec> Runbook::expand(const JobSpec& request) const {
       return invalid_job("only a command or a script without --wait-offline can receive an event");
     if (spec->timeout <= std::chrono::seconds(0)) spec->timeout = time_for_event;
   }
-  spec->runbook = {name, *values, digest, std::exchange(spec->select, request.select)};
+  spec->runbook = {name, *values, digest, std::exchange(spec->select, request.select), is_inherited};
   spec->env = request.env;
   spec->retry_of = request.retry_of;
   spec->is_dry_run = request.is_dry_run;
   spec->is_attached = request.is_attached;
-  spec->allows_outage = spec->allows_outage || request.allows_outage;
+  if (auto* const command = std::get_if<CommandJob>(&spec->work)) command->has_pipefail = !is_inherited;
+  if (is_inherited && reboots_without_keep_available()) spec->accept.add(Risk::Kind::outage);
+  if (request.keeps_available) spec->accept = without_outages(spec->accept);
+  spec->accept.add(request.accept);
   spec->is_forced = spec->is_forced || request.is_forced;
   if (request.is_forced) spec->waits_for_jobs = false;
   if (request.keeps_available || request.ignores_services) {

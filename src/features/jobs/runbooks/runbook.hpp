@@ -45,8 +45,10 @@ struct Runbook {
   [[nodiscard]] Result<void> validate() const;
   /// Checks the job, the patterns and the defaults.
   [[nodiscard]] Result<void> check() const;
-  /// The job for a request that names this runbook.
-  [[nodiscard]] Result<JobSpec> expand(const JobSpec& request) const;
+  /// The job for a request that names this runbook. `is_inherited`: see StoredRunbook.
+  [[nodiscard]] Result<JobSpec> expand(const JobSpec& request, bool is_inherited = false) const;
+  /// Whether it reboots machines, and says nothing about outages in the terms of release 1.5.0.
+  [[nodiscard]] bool reboots_without_keep_available() const;
   static const DocumentType document;
 };
 

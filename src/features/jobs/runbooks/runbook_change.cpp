@@ -24,6 +24,9 @@ namespace {
 constexpr std::array runbook_change_fields{
     field<&RunbookChange::set>("runbooks").required().expected("a list of at most 500 runbooks"),
     field<&RunbookChange::prunes>("prune", "Remove all other runbooks"),
+    field<&RunbookChange::renews>("renew",
+                                  "Give inherited runbooks today's defaults, even if they are unchanged")
+        .omit_empty(),
     field<&RunbookChange::is_dry_run>("dry_run", "Only report what would change")};
 
 constexpr std::array runbook_outcome_fields{
@@ -133,14 +136,17 @@ Result<RunbookOutcome> RunbookChange::apply(RunbookTable& table, const std::stri
       return grant_not_mentioned(old->definition);
     if (runbook.grantees().empty()) runbook.services.reset();  // release 1.3.0 cannot read the member
     // Only known members count, so that applying an export keeps the others.
-    if (old != nullptr && to_request(old->definition) == to_request(runbook)) {
+    if (old != nullptr && to_request(old->definition) == to_request(runbook) &&
+        !(renews && old->is_inherited())) {
       outcome.unchanged.push_back(name);
       continue;
     }
     (old == nullptr ? outcome.added : outcome.changed).push_back(name);
     StoredRunbook row{runbook, user, rfc3339(now)};
-    if (old != nullptr && old->definition.job == runbook.job)
-      row.definition.job = old->definition.job;  // its digest depends on the order
+    // Another schedule or description must not change what the job does.
+    const bool has_same_job = old != nullptr && old->definition.job == runbook.job;
+    if (has_same_job) row.definition.job = old->definition.job;  // its digest depends on the order
+    row.has_safe_defaults = !has_same_job || renews || old->has_safe_defaults;
     table.put(std::move(row));
   }
   if (auto fits = check_runbook_limits(table); !fits) return fail(fits.error());

@@ -33,7 +33,7 @@ struct RunbookOutcome {
 struct RunbookChange {
   GivenRunbooks set{};
   std::string remove{};
-  bool prunes = false, is_dry_run = false;
+  bool prunes = false, renews = false, is_dry_run = false;
   Preview preview{};                             ///< gets the old and new values of a dry run
   std::string if_match{};                        ///< from the query
   std::map<std::string, std::string> matches{};  ///< the same by name, from the parts of a batch

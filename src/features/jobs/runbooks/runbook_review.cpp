@@ -208,6 +208,11 @@ void Runbooks::review(const RunbookTable& next, RunbookOutcome& outcome) const {
       if (row != nullptr) doubts = runbook_doubts(node_, runbook, rows);
       if (row != nullptr && old != nullptr) {
         add_differences({}, to_response(old->definition), to_response(runbook), outcome.differences[name]);
+        if (old->is_inherited() && !row->is_inherited())
+          outcome.differences[name].emplace_back(
+              "inherited: true -> false (from now on, a pipeline fails if one of its commands does, and an "
+              "outage "
+              "needs accept)");
         if (old->definition.schedule && !runbook.schedule) doubts.emplace_back("it loses its schedule");
         if (to_stored(*old) != to_response(*old))
           doubts.emplace_back("it loses the members that a later release has added");

@@ -20,6 +20,12 @@ struct RunbookRow {
   [[nodiscard]] std::string_view kind() const {
     return kind_of(read_job_spec(stored.definition.job).value_or(JobSpec())).name();
   }
+  [[nodiscard]] Acceptance accept() const {
+    Acceptance all = read_job_spec(stored.definition.job).value_or(JobSpec()).accept;
+    if (stored.accepts_outages_by_inheritance()) all.add(Risk::Kind::outage);
+    return all;
+  }
+  [[nodiscard]] bool is_inherited() const { return stored.is_inherited(); }
   [[nodiscard]] std::string digest() const { return runbook_digest(&stored); }
   [[nodiscard]] Value select() const { return stored.definition.job["select"]; }
   [[nodiscard]] std::string service() const { return text_in(stored.definition.job["in"]); }
@@ -47,6 +53,10 @@ constexpr std::array runbook_row_fields{
     computed<&RunbookRow::select>("select", "The selectors of `job`")
         .schema(R"({"anyOf": [{"$ref": "#/components/schemas/Selector"}, {"type": "null"}]})"),
     computed<&RunbookRow::service>("in", "The service in whose environment `job` runs").omit_empty(),
+    computed<&RunbookRow::accept>("accept", "The risks that every run accepts").omit_empty(),
+    computed<&RunbookRow::is_inherited>("inherited",
+                                        "It has the defaults of release 1.5.0, which has stored it")
+        .omit_empty(),
     computed<&RunbookRow::digest>("digest", "Of the definition, for `if_match`; only administrators get it")
         .when<&RunbookRow::shows_job>(),
     field<&RunbookRow::stored, &StoredRunbook::updated_by>("updated_by").read_only(),

@@ -8,9 +8,10 @@
 namespace p2p {
 namespace {
 
-constexpr std::array stored_runbook_fields{field<&StoredRunbook::definition>("definition").required(),
-                                           field<&StoredRunbook::updated_by>("by"),
-                                           field<&StoredRunbook::updated_at>("at")};
+constexpr std::array stored_runbook_fields{
+    field<&StoredRunbook::definition>("definition").required(), field<&StoredRunbook::updated_by>("by"),
+    field<&StoredRunbook::updated_at>("at"),
+    field<&StoredRunbook::has_safe_defaults>("safe_defaults").omit_empty()};
 constexpr std::array runbook_export_fields{field<&RunbookExport::runbooks>("runbooks")};
 constexpr std::array runbook_table_fields{field<&RunbookTable::version>("version").required(),
                                           field<&RunbookTable::runbooks>("runbooks").required()};

@@ -9,9 +9,17 @@ namespace p2p {
 struct StoredRunbook {
   Runbook definition{};
   std::string updated_by{}, updated_at{};
+  bool has_safe_defaults =
+      false;  ///< release 1.5.0 keeps this member, and drops it when it replaces the runbook
   UnknownMembers unknown{};
 
   [[nodiscard]] const std::string& name() const { return definition.name; }
+  /// Release 1.5.0 or an earlier one has stored it, so it keeps the meaning that it had there: its pipelines succeed if their
+  /// last command does, and its reboots accept every outage unless it has `keep_available`.
+  [[nodiscard]] bool is_inherited() const { return !has_safe_defaults; }
+  [[nodiscard]] bool accepts_outages_by_inheritance() const {
+    return is_inherited() && definition.reboots_without_keep_available();
+  }
   static const DocumentType document;
 };
 

@@ -67,6 +67,43 @@ TEST(RunbookTable, a_skipped_runbook_can_be_replaced_or_removed) {
   EXPECT_TRUE(table.stand_ins.empty());
 }
 
+constexpr std::string_view runbooks_of_1_5_0 =
+    R"({"version":1,"runbooks":[{"definition":{"name":"dump","job":{"command":"a | b"}}},)"
+    R"({"definition":{"name":"patch","job":{"patch":{"reboot":true},"allow_outage":true}}},)"
+    R"({"definition":{"name":"strict","job":{"reboot":{},"keep_available":true}}}]})";
+
+JobSpec stored_job(const RunbookTable& table, const std::string& name, const JobSpec& request = {}) {
+  const StoredRunbook* const row = table.find(name);
+  return row->definition.expand(request, row->is_inherited()).value();
+}
+
+TEST(RunbookTable, a_runbook_of_release_1_5_0_keeps_its_meaning_until_it_is_renewed) {
+  RunbookTable table = parse_table<RunbookTable>(runbooks_of_1_5_0).value();
+  Value exported = to_response(table.exported());
+  EXPECT_EQ(apply_runbook_body(exported, table).unchanged.size(), 3U);
+  EXPECT_FALSE(std::get<CommandJob>(stored_job(table, "dump").work).has_pipefail);
+  EXPECT_EQ(stored_job(table, "patch").accept.text(), "cluster,outage");
+  EXPECT_EQ(stored_job(table, "patch", {.keeps_available = true}).accept.text(), "cluster");
+  EXPECT_EQ(stored_job(table, "strict").accept.text(), "");
+
+  exported.set("renew", true);
+  EXPECT_EQ(apply_runbook_body(exported, table).changed.size(), 3U);
+  table = parse_table<RunbookTable>(serialise_table(table)).value();
+  EXPECT_TRUE(std::get<CommandJob>(stored_job(table, "dump").work).has_pipefail);
+  EXPECT_EQ(stored_job(table, "patch").accept.text(), "cluster");
+  EXPECT_EQ(apply_runbook_body(exported, table).unchanged.size(), 3U);
+}
+
+TEST(RunbookTable, only_another_job_ends_the_inheritance_of_an_applied_runbook) {
+  RunbookTable table = parse_table<RunbookTable>(runbooks_of_1_5_0).value();
+  apply_runbook_body(
+      Value::from_json(R"({"runbooks":[{"name":"dump","description":"new","job":{"command":"a | b"}},)"
+                       R"({"name":"patch","job":{"patch":{"reboot":true},"accept":["outage:db"]}}]})"),
+      table);
+  EXPECT_TRUE(table.find("dump")->is_inherited());
+  EXPECT_EQ(stored_job(table, "patch").accept.text(), "outage:db");
+}
+
 TEST(RunbookChange, refusals_name_the_runbook_and_have_the_codes_of_release_1_3_0) {
   const auto code_of = [](const std::string& member) {
     const std::string body = R"({"runbooks":[{"name":"a","job":{"command":"id"},)" + member + "}]}";

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "bridge/selector_checks.hpp"
 #include "fleet/format_permit.hpp"
 #include "jobs/cluster_files.hpp"
 #include "jobs/schedules/cron.hpp"
@@ -35,6 +36,9 @@ void Runbooks::tick() {
 std::vector<FeatureProblem> Runbooks::problems() const {
   std::vector<FeatureProblem> all = scheduler_.problems();
   append_problems(all, table_.problems("runbook"));
+  for (const StoredRunbook* row : table_.snapshot().all())
+    if (row->accepts_outages_by_inheritance())
+      all.push_back(make_problem(ProblemCode::runbook_accepts_outage, {row->name()}));
   return all;
 }
 
@@ -56,7 +60,7 @@ Result<JobSpec> Runbooks::expand(const JobSpec& request) {
   if (!runbook && runbook.error().code() == Errc::not_found && !request.retry_of.empty())
     return runbook_error(name, {Errc::conflict, "it has been removed, so the job cannot be retried"});
   if (!runbook) return fail(runbook.error());
-  Result<JobSpec> spec = (*runbook)->definition.expand(request);
+  Result<JobSpec> spec = (*runbook)->definition.expand(request, (*runbook)->is_inherited());
   return spec ? spec : runbook_error(name, spec.error());
 }
 
@@ -154,6 +158,9 @@ Result<void> Runbooks::check_extended_parts(const RunbookChange& change,
         if (auto known = check_level(in_service_level, "run a command in a service's environment (--in)");
             !known)
           return runbook_error(name, known.error());
+      if (!change.set.at(name).job["accept"].is_null())
+        if (auto known = check_level(safe_defaults_level, "read accept (--accept)"); !known)
+          return runbook_error(name, known.error());
       const std::string part = change.set.at(name).extended_part();
       if (part.empty()) continue;
       if (auto known = check_level(extended_runbooks_level, "read " + part); !known)
@@ -162,10 +169,26 @@ Result<void> Runbooks::check_extended_parts(const RunbookChange& change,
   return {};
 }
 
+/// A stored selection keeps its meaning, so that an export can always be applied.
+Result<void> Runbooks::check_selections(const RunbookChange& change) const {
+  const NodeRows rows = node_.view.known_nodes();
+  for (const auto& [name, runbook] : change.set) {
+    const StoredRunbook* const old = table_.snapshot().find(name);
+    const Value stored = old == nullptr ? Value() : old->definition.job["select"];
+    if (old != nullptr && !stored.is_null() && stored == runbook.job["select"]) continue;
+    if (old != nullptr && old->definition.job == runbook.job) continue;
+    Result<void> valid = check_select_member(runbook.job);
+    if (valid) valid = check_exclusions(exclusions_of(runbook.job["select"]), rows, exclusions_of(stored));
+    if (!valid) return runbook_error(name, valid.error());
+  }
+  return {};
+}
+
 Result<RunbookOutcome> Runbooks::plan(const RunbookChange& change) {
   if (auto readable = table(); !readable) return fail(readable.error());
   if (auto same = change.check_unchanged(table_.snapshot()); !same) return fail(same.error());
   if (auto known = find(change.remove); !known && !change.remove.empty()) return fail(known.error());
+  if (auto clear = check_selections(change); !clear) return fail(clear.error());
   std::map<std::string, std::vector<std::string>> next;
   for (const auto& entry : change.set)
     if (const auto& schedule = entry.second.schedule) {

@@ -42,6 +42,7 @@ class Runbooks {
   [[nodiscard]] Result<void> check_new_grants(const RunbookChange& change) const;
   [[nodiscard]] Result<void> check_extended_parts(const RunbookChange& change,
                                                   const RunbookOutcome& outcome) const;
+  [[nodiscard]] Result<void> check_selections(const RunbookChange& change) const;
   /// Adds `warnings` and `differences` to the result of RunbookChange::apply.
   void review(const RunbookTable& next, RunbookOutcome& outcome) const;
   void compare(const RunbookTable& next, const RunbookOutcome& outcome, bool masks_env,

@@ -141,7 +141,7 @@ class JobRun final : private RemoteCommandListener {
   void hold(std::size_t index, const StartObstacle& obstacle);
   void queue_busy(std::size_t index, const std::string& refusal);
   [[nodiscard]] bool follows_restart_rule() const {
-    return traits_.restarts_nodes && !job_.spec.allows_outage;
+    return traits_.restarts_nodes && !job_.spec.accept.covers(Risk::Kind::cluster);
   }
   [[nodiscard]] std::vector<std::size_t> hold_by_restart_rule(std::vector<std::size_t> nodes);
   [[nodiscard]] bool waits_for_client();

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "jobs/planning/service_plan.hpp"
-#include "jobs/restarts/restart_findings.hpp"
 #include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
@@ -41,7 +40,7 @@ std::vector<std::size_t> ServiceGuard::admit(const std::vector<std::size_t>& due
     const auto clearance = cleared.find(index);
     if (clearance == cleared.end()) {
       waiting_.insert(waited.extract(index));
-      waiting_.try_emplace(index, RestartOptions::of(job_.spec).policy, traits_.time_for_services, now);
+      waiting_.try_emplace(index, traits_.time_for_services, now, job_.spec.ignores_services);
       continue;
     }
     JobNode& node = job_.nodes[index];
@@ -81,8 +80,10 @@ std::optional<ReservationRequest> ServiceGuard::request(const JobMachines& machi
   for (const std::size_t index : progress_.running()) claims.push_back(claim(index, machines, true));
   for (const auto& [index, wait] : waiting_) claims.push_back(claim(index, machines, wait.insists(now)));
   if (!std::exchange(has_claims_, !claims.empty()) && claims.empty()) return std::nullopt;
-  return ReservationRequest{job_.id, std::move(claims), job_.spec.keeps_available,
-                            is_one_batch(job_) || job_.spec.ignores_services, !job_.stopped_by.empty()};
+  const Acceptance accepted = accepted_by(job_.spec);
+  const bool is_together =
+      is_one_batch(job_) || (job_.spec.ignores_services && accepted.covers(Risk::Kind::outage));
+  return ReservationRequest{job_.id, std::move(claims), accepted, is_together, !job_.stopped_by.empty()};
 }
 
 void ServiceGuard::take_for_waiting(std::size_t index, const Clearance& clearance, Instant now,
@@ -90,8 +91,8 @@ void ServiceGuard::take_for_waiting(std::size_t index, const Clearance& clearanc
   JobNode& node = job_.nodes[index];
   if (clearance.verdict == Clearance::Verdict::granted) {
     cleared_[index] = clearance;
-  } else if (const std::optional<std::string> refusal = waiting_.at(index).refusal(clearance, now)) {
-    node.leave_out(JobNodeStatus::failed, "not run: " + *refusal);
+  } else if (const std::optional<Error> refusal = waiting_.at(index).refusal(clearance, now)) {
+    node.leave_out(JobNodeStatus::failed, "not run: " + refusal->message());
     changes.push_back({index});
   } else if (clearance.verdict != Clearance::Verdict::pending && node.waits_for != clearance.obstacle) {
     node.waits_for = clearance.obstacle;

@@ -73,13 +73,29 @@ JobOptions shown_options(const JobSpec& spec) {
   JobOptions options{.runbook = spec.runbook.name,
                      .first = spec.first,
                      .wait_offline = spec.wait_offline,
-                     .allows_outage = spec.allows_outage,
+                     .accept = spec.accept,
                      .is_forced = spec.is_forced,
                      .waits_for_jobs = spec.waits_for_jobs,
                      .keeps_available = spec.keeps_available,
                      .ignores_services = spec.ignores_services};
   if (!spec.runbook.name.empty()) options.params = spec.runbook.params;
   return options;
+}
+
+/// Release 1.5.0 may continue the job. It ignores `accept`, and accepts every outage unless it finds `keep_available`.
+void save_acceptance(const JobSpec& spec, Value& saved) {
+  if (!traits_of(spec).restarts_nodes) return;
+  saved.set("accept", spec.accept.to_value()).set("withdraws_acceptance", spec.keeps_available);
+  if (spec.accept.covers(Risk::Kind::cluster)) saved.set("allow_outage", true);
+  saved.set("keep_available", !accepted_by(spec).covers(Risk::Kind::outage));
+}
+
+Result<void> read_saved_acceptance(const Value& saved, JobSpec& spec) {
+  if (auto read = read_job_acceptance(saved, spec.accept); !read) return read;
+  const bool is_inherited = saved["accept"].is_null();
+  spec.keeps_available = saved[is_inherited ? "keep_available" : "withdraws_acceptance"] == Value(true);
+  if (is_inherited && !spec.keeps_available && traits_of(spec).reboots) spec.accept.add(Risk::Kind::outage);
+  return {};
 }
 
 }  // namespace
@@ -249,6 +265,9 @@ Value JobRecord::to_saved(bool with_nodes) const {
     saved.set(member, value);
   for (std::size_t i = 0; with_nodes && i < nodes.size(); ++i) rows.push_back(nodes[i].to_saved());
   if (with_nodes) saved.set("nodes", std::move(rows));
+  save_acceptance(spec, saved);
+  if (const auto* const shell = std::get_if<CommandJob>(&spec.work); shell != nullptr && shell->has_pipefail)
+    saved.set("pipefail", true);
   Value scopes = Value::array();
   for (const Scope& scope : by.scopes) scopes.push_back(scope.text);
   saved.set("request", saved_request(spec))
@@ -284,10 +303,11 @@ Result<JobRecord> JobRecord::from_saved(const Value& saved) {
   job.spec = *std::move(spec);
   job.spec.name = text_in(saved["name"]);
   job.spec.is_attached = saved["attached"] == Value(true);
-  job.spec.allows_outage = saved["allow_outage"] == Value(true);
+  if (auto read = read_saved_acceptance(saved, job.spec); !read) return fail(read.error());
+  if (auto* const shell = std::get_if<CommandJob>(&job.spec.work))
+    shell->has_pipefail = saved["pipefail"] == Value(true);
   job.spec.is_forced = saved["force"] == Value(true);
   job.spec.waits_for_jobs = saved["wait_jobs"] == Value(true);
-  job.spec.keeps_available = saved["keep_available"] == Value(true);
   job.spec.ignores_services = saved["ignore_services"] == Value(true);
   job.spec.runbook.digest = text_in(saved["runbook_digest"]);
   job.owes_report = saved["owes_report"].is_null() ? job.ended_at.empty() && !job.is_cancelled

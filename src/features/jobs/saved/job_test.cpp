@@ -163,6 +163,29 @@ TEST(Job, of_release_1_2_0_is_saved_again_with_every_member_and_no_new_one_in_it
   EXPECT_EQ(kinds, "command command command reboot upgrade ");
 }
 
+Value saved_reboot(Value request) {
+  JobRecord job = job_on(1);
+  job.spec = read_job_spec(request.set("reboot", Value::object())).value();
+  return job.to_saved();
+}
+
+std::string accepted_after_reading(Value saved, bool is_of_release_1_5_0) {
+  if (is_of_release_1_5_0)
+    std::erase_if(saved.make_object(), [](const Member& each) { return each.first.contains("accept"); });
+  return JobRecord::from_saved(saved).value().spec.accept.text();
+}
+
+TEST(Job, keeps_its_acceptance_and_accepts_no_more_when_release_1_5_0_continues_it) {
+  EXPECT_EQ(accepted_after_reading(saved_reboot(Value::object()), false), "");
+  EXPECT_EQ(accepted_after_reading(saved_reboot(Value::object()), true), "");
+  EXPECT_EQ(accepted_after_reading(saved_reboot({{"accept", "outage:db,cluster"}}), false),
+            "cluster,outage:db");
+  EXPECT_EQ(accepted_after_reading(saved_reboot({{"accept", "outage:db,cluster"}}), true), "cluster");
+  EXPECT_EQ(accepted_after_reading(saved_reboot({{"accept", "outage"}}), true), "outage");
+  const Value saved = saved_reboot({{"accept", "outage"}});
+  EXPECT_EQ(saved["request"].find("accept"), nullptr) << "release 1.5.0 would ignore the job";
+}
+
 TEST(Job, its_index_its_text_and_its_changes_agree_with_the_record_after_any_steps) {
   for (unsigned seed = 0; seed < 30; ++seed) {
     SCOPED_TRACE(seed);

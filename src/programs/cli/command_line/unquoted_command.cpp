@@ -6,6 +6,7 @@
 #include "cli/command_line/command.hpp"
 #include "cli/command_line/corrected_line.hpp"
 #include "model/method_path.hpp"
+#include "state/ownership.hpp"
 
 namespace p2p {
 namespace {
@@ -45,7 +46,36 @@ std::string divided_line(const CommandWords& words, CommandWords::const_iterator
   return quoted_line(line);
 }
 
+/// Those after `--`, if a method is named before that.
+std::span<const std::string> words_after_method(const CommandWords& words) {
+  const auto dashes = std::ranges::find(words, "--");
+  if (dashes == words.end() || std::none_of(words.begin(), dashes, is_method_path)) return {};
+  return {dashes + 1, words.end()};
+}
+
+bool has_shell_syntax(const std::string& word) {
+  return word.starts_with('#') || word.starts_with('~') ||
+         word.find_first_of("\n'\"\\$`*?|&;<>()[") != std::string::npos;
+}
+
+bool is_split_by_shell(const std::string& word) {
+  return word.empty() || word.find_first_of(" \t") != std::string::npos ||
+         (word.contains('{') && (word.contains(',') || word.contains("..")));
+}
+
 }  // namespace
+
+Result<std::string> shell_line(std::span<const std::string> words, std::string_view remedy) {
+  if (words.size() < 2) return join_words(words);
+  const auto unclear =
+      is_split_by_shell(words.front()) ? words.begin() : std::ranges::find_if(words, has_shell_syntax);
+  if (unclear == words.end()) return join_words(words);
+  const std::string quote = "for the shell of the nodes to interpret it, quote the whole command as one word";
+  return fail(
+      Errc::invalid_params,
+      "the argument " + shell_quote(*unclear) + " may be meant literally or as shell syntax; nothing was run",
+      Value{{"hint", remedy.empty() ? quote : std::string(remedy) + "; " + quote}});
+}
 
 bool takes_parameters(const Command* command) {
   return command != nullptr && !command->arguments.empty() &&
@@ -53,16 +83,14 @@ bool takes_parameters(const Command* command) {
 }
 
 CommandWords join_after_dashes(CommandWords words) {
-  const auto dashes = std::ranges::find(words, "--");
-  const auto method = std::find_if(words.begin(), dashes, is_method_path);
-  if (dashes == words.end() || method == dashes || dashes + 1 == words.end()) return words;
-  if ((dashes + 1)->contains('=')) {
-    words.erase(dashes);
-    return words;
-  }
-  *dashes = join_words({dashes + 1, words.end()});
-  words.erase(dashes + 1, words.end());
-  return words;
+  const std::span<const std::string> rest = words_after_method(words);
+  if (rest.empty()) return words;
+  CommandWords joined(words.begin(), std::ranges::find(words, "--"));
+  if (rest.front().contains('='))
+    joined.insert(joined.end(), rest.begin(), rest.end());
+  else
+    joined.push_back(join_words(rest));
+  return joined;
 }
 
 void find_unquoted_command(const CommandWords& words, ParsedCommandLine& line) {
@@ -103,6 +131,11 @@ void find_undivided_command(const CommandWords& words, ParsedCommandLine& line) 
 
 void find_options_in_command(const CommandWords& words, ParsedCommandLine& line) {
   const Invocation& args = line.invocation;
+  if (!line.error && takes_parameters(args.command)) {
+    const std::span<const std::string> rest = words_after_method(words);
+    if (const auto joined = shell_line(rest); !joined && !rest.front().contains('='))
+      line.error = joined.error();
+  }
   if (line.error || args.command == nullptr || args.command->name != "run" || args.has("runbook")) return;
   auto first = words.end(), option = words.end(), word = words.begin();
   bool is_after_verb = false, is_inside = false;
@@ -121,7 +154,9 @@ void find_options_in_command(const CommandWords& words, ParsedCommandLine& line)
   const std::string corrected = divided_line(words, first, has_more ? "" : ours);
   // A lone word before -- is usually a node. As a command, it would run on all of them.
   const bool may_be_node = has_more && !is_inside && first + 1 == std::min(option, word);
-  if (is_inside || has_more)
+  // Many programs have -y, -q or -v too.
+  const bool is_short_after_arguments = !ours.starts_with("--") && args.values_of("COMMAND").size() > 1;
+  if (is_inside || has_more || is_short_after_arguments)
     line.error = Error(
         Errc::invalid_params,
         ours + " is inside the command that starts with " + *first +
@@ -195,8 +230,10 @@ std::string line_with_call(const CommandWords& words) {
 }
 
 std::string join_words(std::span<const std::string> words) {
+  if (words.size() == 1) return words.front();
   std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : " ") + word;
+  for (const std::string& word : words)
+    text += (text.empty() ? "" : " ") + (is_split_by_shell(word) ? shell_quote(word) : word);
   return text;
 }
 

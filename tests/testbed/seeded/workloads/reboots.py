@@ -11,7 +11,7 @@ class Reboots(JobWorkload):
     def step(self, number: int, chance: Random) -> None:
         name = f"reboot-{number}"
         self.submit(self.world.coordinator(chance), name, [chance.choice(self.world.members("worker")).name],
-                    reboot={"check": f"true {name}"}, timeout_ms=90_000)
+                    reboot={"check": f"true {name}"}, timeout_ms=90_000, accept=["outage"])  # other workloads have single copies
 
     def has_succeeded(self, work: Work, machine: str) -> bool:
         """A fault may have rebooted the machine just before the job did."""

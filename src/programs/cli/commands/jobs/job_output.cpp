@@ -7,6 +7,7 @@
 
 #include "base/json/json.hpp"
 #include "base/log/log_line.hpp"
+#include "base/text/utf8.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
 #include "cli/commands/jobs/job_text.hpp"
 #include "cli/output/cells.hpp"
@@ -81,6 +82,9 @@ void JobPrinter::set_source(const OutputSource& source) {
 }
 
 void JobPrinter::add_line(const OutputLine& line) {
+  if (!line.is_plain && !source_.is_stderr && !cli_.terminal.info().out_is_terminal)
+    has_altered_binary_ = has_altered_binary_ || !is_utf8(line.text) ||
+                          (line.text.contains('\0') && !is_machine_readable(cli_.output));
   if (cli_.output == OutputFormat::yaml) {
     Value row{{"position", line.position},
               {"node_id", source_.node},
@@ -328,10 +332,18 @@ bool JobOutput::finish(Value job) {
   if (!is_complete) cli_.terminal.err("error: the output is incomplete\n" + missing);
   if (is_altered_)
     cli_.terminal.err(
-        "error: the output is altered, because a secret of the service was replaced by ***; do not use it as "
-        "a dump\nhint:  let the command write a file in $DATA_DIR, and fetch that with p2p_admin service "
-        "backup --live\n");
-  return is_complete && !is_altered_;
+        std::string(
+            "error: the output is altered, because a secret was replaced by ***; do not use it as a dump\n"
+            "hint:  let the command write a file") +
+        (job["in"].is_null() ? ", and fetch that with p2p_admin cp\n"
+                             : " in $DATA_DIR, and fetch that with p2p_admin service backup --live\n"));
+  if (printer_.has_altered_binary())
+    cli_.terminal.err(
+        fmt::format("error: the output is binary or not UTF-8, and was altered by printing it as text\n"
+                    "hint:  get the exact bytes with p2p_admin jobs log {} --raw, if it ran on one node; "
+                    "next time, add --raw\n",
+                    cell_text(job_["job_id"])));
+  return is_complete && !is_altered_ && !printer_.has_altered_binary();
 }
 
 int JobOutput::abort(const Error& error) {

@@ -49,6 +49,8 @@ class JobPrinter {
   void set_source(const OutputSource& source);
   void add_line(const OutputLine& line);
   void flush();
+  /// Whether a line of binary data was written as text to a file or a pipe, from which its bytes cannot be recovered.
+  [[nodiscard]] bool has_altered_binary() const noexcept { return has_altered_binary_; }
 
   /// A row that is not output of a command: a notice with `text`, or the state of a node.
   void add_row(const Value& row);
@@ -74,7 +76,7 @@ class JobPrinter {
   OutputSource source_;
   std::string prefix_;  // of the source's lines: its label, or members of JSON
   std::string buffer_;
-  bool is_inside_line_ = false;
+  bool is_inside_line_ = false, has_altered_binary_ = false;
   std::uint64_t rows_ = 0;  // of the document
 };
 
@@ -93,7 +95,7 @@ class JobOutput {
   /// The rows will be lines although the job has chunks, so bytes cannot be counted. Gaps still have their rows.
   void expect_lines() noexcept { expects_lines_ = true; }
   /// After the last row; prints the summary. `job`: the document at its end, or as it is now. Returns whether all of the
-  /// output was printed, and in the raw view also whether it is unaltered.
+  /// output was printed, and whether binary output is unaltered.
   bool finish(Value job);
   /// The rest of the output cannot be read. Prints what has come and the error, and returns the exit status.
   [[nodiscard]] int abort(const Error& error);

@@ -309,7 +309,10 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
   if (!id) return fail(id.error());
   Value options{{"unknown", args.has("unknown")}};
   add_restart_options(args, options);
-  const Result<Value> plan = post_retry(session.client(), *id, Value(options).set("dry_run", true));
+  RiskConsent consent(args, cli, session.client());
+  const Result<Value> plan = consent.send([&](const Acceptance& accepted) {
+    return post_retry(session.client(), *id, with_acceptance(options, accepted).set("dry_run", true));
+  });
   if (!plan) return fail(plan.error());
   Value left = (*plan)["left_unknown"];
   name_left_unknown(cli, left);
@@ -328,6 +331,7 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
       .set("attached", !request["unit"].is_null() && !args.has("detach"));
   const auto post = [&](P2PClient& client, const Value& body) -> Result<Value> {
     if (body["dry_run"] == Value(true)) return *plan;
+    if (!body["accept"].is_null()) options.set("accept", body["accept"]);
     Result<Value> job = post_retry(client, *id, options);
     if (job && (*job)["left_unknown"] != left) {
       left = (*job)["left_unknown"];
@@ -336,7 +340,7 @@ Result<int> retry_job(const Invocation& args, CliContext& cli, NodeSession& sess
     return job;
   };
   const Result<int> status =
-      start_and_follow(args, cli, session, Value(request).set("dry_run", false), {*plan, post});
+      start_and_follow(args, cli, session, Value(request).set("dry_run", false), {*plan, post, &consent});
   return status == 0 ? least_status() : status;
 }
 
@@ -409,8 +413,8 @@ Command jobs_command() {
                    .purpose =
                        "send standard input to the command; required if the job was started with --stdin"},
                   force_restart_option,
-                  allow_outage_option,
-                  keep_available_option,
+                  accept_option,
+                  keep_available_spelling,
                   ignore_services_option,
                   plan_job_option,
                   group_option,
@@ -419,7 +423,8 @@ Command jobs_command() {
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin jobs retry k7m2xq --dry-run", "p2p_admin jobs retry k7m2xq"},
       .description =
-          "Starts a new job with the same command and options. Nodes where an earlier retry succeeded are "
+          "Starts a new job with the same command and options, and the risks that it has accepted. Nodes "
+          "where an earlier retry succeeded are "
           "skipped. Variables that were passed with --env are read from your environment again. The exit "
           "status is the same as for `run`."};
   const Command log{.name = "log",

@@ -33,7 +33,8 @@ Result<JobMachines> machines_with_hubs(P2PClient& client, const NodeRows& rows) 
 
 Result<Value> post_older_form(P2PClient& client, Value request, bool is_dry_run) {
   std::erase_if(request.make_object(), [](const Member& member) {
-    return member.first == "name" || member.first == "allow_outage" || member.first == "force";
+    return member.first == "name" || member.first == "allow_outage" || member.first == "accept" ||
+           member.first == "force";
   });
   if (is_dry_run) request.set("dry_run", true);
   client.set_timeout(time_for_request);
@@ -166,6 +167,24 @@ Result<Value> submit_older_restart(P2PClient& client, const Value& body) {
 
 bool is_unknown_member(const Error& error) {
   return error.code() == Errc::invalid_request && error.message().starts_with("unknown member");
+}
+
+bool lacks_acceptance(const Error& error) {
+  return is_unknown_member(error) && error.message().ends_with(" accept");
+}
+
+Result<Value> without_acceptance(Value body) {
+  const Result<Acceptance> accepted = Acceptance::read(std::as_const(body)["accept"]);
+  if (!accepted) return fail(accepted.error());
+  const bool names_service = accepted->text().contains("outage:") && !accepted->covers(Risk::Kind::outage);
+  if (names_service || accepted->empty())
+    return fail(
+        Errc::conflict,
+        "--accept: the coordinator runs an earlier release, which cannot accept an outage for one service "
+        "alone; upgrade it, or use --accept outage");
+  std::erase_if(body.make_object(), [](const Member& member) { return member.first == "accept"; });
+  if (accepted->covers(Risk::Kind::cluster)) body.set("allow_outage", true);
+  return body;
 }
 
 Result<Value> submit_to_older_node(P2PClient& client, const Value& body) {

@@ -24,4 +24,9 @@ namespace p2p {
 [[nodiscard]] Value batches_of_plan(const Value& plan);
 [[nodiscard]] std::size_t changed_by_rollback(const Value& job);
 
+/// Whether a node of release 1.5.0 or earlier has refused the member `accept`.
+[[nodiscard]] bool lacks_acceptance(const Error& error);
+/// The request for such a node, which accepts every outage. conflict if the request accepts only some.
+[[nodiscard]] Result<Value> without_acceptance(Value body);
+
 }  // namespace p2p

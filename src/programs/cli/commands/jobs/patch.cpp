@@ -30,10 +30,10 @@ Result<int> preview_patch(const Invocation& args, CliContext& cli, NodeSession& 
                           const JobSubmission& how) {
   session.client().set_timeout(time_for_request);
   if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
-  const Result<Value> plan = how.post(session.client(), Value(body).set("dry_run", true));
+  RiskConsent consent(args, cli, session.client());
+  const Result<Value> plan = show_job_plan(cli, session.client(), body, how, consent);
   if (!plan && plan.error().code() == Errc::node_not_found) return report_no_match(args, cli);
   if (!plan) return fail(plan.error());
-  print_job_warnings(cli, *plan);
   const std::string text = job_plan_text(*plan);
   wants_only_rows(args, cli) || args.has("detach") ? cli.terminal.note(text) : cli.terminal.out(text);
   Value preview{{"patch", Value{{"security", args.has("security")}, {"preview", true}}}};
@@ -72,7 +72,7 @@ Result<int> patch_machines(const Invocation& args, CliContext& cli, NodeSession&
 
 Result<Value> patch_body(const Invocation& args) {
   Value body = Value::object(), patch{{"security", args.has("security")}, {"reboot", args.has("reboot")}};
-  for (const char* key : {"allow-outage", "force", "wait-jobs", "keep-available", "ignore-services"})
+  for (const char* key : {"accept", "force", "wait-jobs", "ignore-services"})
     if (args.has(key) && !args.has("reboot"))
       return fail(Errc::invalid_params, std::string("--") + key + ": only valid with --reboot");
   if (args.has("reboot")) add_restart_options(args, body);
@@ -122,8 +122,8 @@ Command patch_command() {
                   {"--timeout", "DUR", "time limit for the installation on each machine", "1h"},
                   {"--reboot-timeout", "DUR", "time limit for each machine's reboot and check", "10m"},
                   {"--wait-offline", "DUR", "patch machines that are off when they return within this time"},
-                  allow_outage_option,
-                  keep_available_option,
+                  accept_option,
+                  keep_available_spelling,
                   ignore_services_option,
                   wait_jobs_option,
                   force_restart_option,

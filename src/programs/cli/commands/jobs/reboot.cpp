@@ -32,8 +32,8 @@ Result<Value> with_targets(const Invocation& args, Value body) {
 }
 
 void add_restart_options(const Invocation& args, Value& body) {
-  // Also when it is false: a node without the restart rule refuses the member, and the order is then planned here.
-  body.set("allow_outage", args.has("allow-outage"));
+  // A node without the restart rule refuses this member, and the order is then planned here.
+  body.set("allow_outage", false);
   for (const auto& [key, member] : {std::pair{"force", "force"},
                                     {"wait-jobs", "wait_jobs"},
                                     {"keep-available", "keep_available"},
@@ -41,21 +41,38 @@ void add_restart_options(const Invocation& args, Value& body) {
     if (!args.values_of(key).empty()) body.set(member, true);
 }
 
+Value with_acceptance(Value body, const Acceptance& accepted) {
+  if (!accepted.empty()) body.set("accept", accepted.to_value());
+  return body;
+}
+
+Result<Value> show_job_plan(CliContext& cli, P2PClient& client, const Value& body, const JobSubmission& how,
+                            RiskConsent& consent) {
+  Result<Value> plan = consent.send([&](const Acceptance& accepted) {
+    return how.post(client, with_acceptance(body, accepted).set("dry_run", true));
+  });
+  if (plan) print_job_warnings(cli, *plan);
+  return plan;
+}
+
 Result<int> confirm_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
                                std::string_view verb, Value body, const JobSubmission& how) {
   session.client().set_timeout(time_for_request);
   if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
   if (args.has("yes") || args.has("dry-run")) return start_and_follow(args, cli, session, body, how);
-  const Result<Value> plan = how.post(session.client(), Value(body).set("dry_run", true));
+  RiskConsent consent(args, cli, session.client());
+  const Result<Value> plan = show_job_plan(cli, session.client(), body, how, consent);
   if (!plan && plan.error().code() == Errc::node_not_found) return report_no_match(args, cli);
   if (!plan) return fail(plan.error());
-  print_job_warnings(cli, *plan);
   const std::vector<std::string> nodes = node_ids_in((*plan)["nodes"]);
-  if (auto agreed = confirm_nodes(args, cli, session, std::string(verb), nodes); !agreed)
-    return fail(agreed.error());
+  // The question about a risk does not list the machines, or name a protected context.
+  if (!consent.has_agreed() || nodes.size() > 1 || session.is_protected())
+    if (auto agreed = confirm_nodes(args, cli, session, std::string(verb), nodes); !agreed)
+      return fail(agreed.error());
   select_exactly(body, nodes);
   JobSubmission shown = how;
   shown.shown_plan = *plan;
+  shown.consent = &consent;
   return start_and_follow(args, cli, session, body, shown);
 }
 
@@ -73,8 +90,8 @@ Command reboot_command() {
            {"--timeout", "DUR", "time limit for each step: locks, drain, and reboot with check", "10m"},
            wait_jobs_option,
            force_restart_option,
-           allow_outage_option,
-           keep_available_option,
+           accept_option,
+           keep_available_spelling,
            ignore_services_option,
            plan_job_option,
            detach_job_option},
@@ -82,6 +99,8 @@ Command reboot_command() {
       .examples = {"p2p_admin reboot --role worker --check 'systemctl is-active nginx'",
                    "p2p_admin reboot --node 'web-*' --batch 25% --if-needed", "p2p_admin reboot --dry-run"},
       .description =
+          "Refuses to leave a service without a ready copy, or the coordinators without a majority, unless "
+          "you accept that.\n"
           "Waits up to --timeout for package managers and shutdown locks, and refuses a machine whose node "
           "would not start again. Then it drains the node, reboots its machine through systemd, waits for a "
           "new boot id, for the check and for the deployed services that were ready, "

@@ -18,6 +18,7 @@
 #include "base/text/utf8.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/command_line/unquoted_command.hpp"
 #include "cli/commands/jobs/job_following.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
 #include "cli/commands/jobs/older_nodes.hpp"
@@ -38,11 +39,11 @@ namespace {
 constexpr std::size_t max_script_bytes = std::size_t{768} << 10;  // a request has at most 1 MiB
 constexpr std::size_t max_script_text = 1'040'000;  // as JSON; with more escapes, base64 is shorter
 
-/// The words as one line for the shell: joined as ssh does it, or with --exec quoted so that they stay as they are.
-std::string command_line(const std::vector<std::string>& words, bool is_exact) {
-  std::string line = is_exact ? "exec" : "";
-  for (const std::string& word : words)
-    line += (line.empty() ? "" : " ") + (is_exact ? shell_quote(word) : word);
+/// With --exec, the words are quoted so that they stay as they are.
+Result<std::string> command_line(const std::vector<std::string>& words, bool is_exact) {
+  if (!is_exact) return shell_line(words, "to pass each argument exactly, add --exec");
+  std::string line = "exec";
+  for (const std::string& word : words) line += ' ' + shell_quote(word);
   return line;
 }
 
@@ -111,9 +112,10 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
   if (args.has("script")) {
     Result<std::string> script = read_file_or_stdin(args.text("script"), max_script_bytes);
     if (script && has_misplaced_interpreter(*script))
-      cli.terminal.err(
-          "warning: the script's #! line is not at the very start of the file, so the line is ignored and "
-          "/bin/sh runs the script; remove everything before #!\n");
+      return fail(
+          Errc::invalid_params,
+          "--script: the #! line is not at the very start of the file, so /bin/sh would run the script; "
+          "remove everything before #!");
     Result<Value> members =
         script ? script_members(*std::move(script), args.text("line-endings", "auto")) : fail(script.error());
     if (members) members->set("arguments", Value(Array(words.begin(), words.end())));
@@ -122,19 +124,14 @@ Result<Value> what_runs(const Invocation& args, CliContext& cli) {
   }
   if (words.empty())
     return fail(Errc::invalid_params, "run: COMMAND is missing", Value{{"hint", "p2p_admin run -- uptime"}});
-  const std::string line = command_line(words, args.has("exec"));
-  if (const std::string* word = args.has("exec") ? nullptr : word_that_loses_quotes(words))
-    cli.terminal.err(
-        fmt::format("warning: the argument {} loses its quotes: the shell of each node gets: {}\n"
-                    "hint:  {}quote the whole command\n",
-                    escape_control(shell_quote(*word)), escape_control(line),
-                    line.contains("P2P_PARAM_") ? "" : "add --exec to pass the arguments exactly, or "));
-  if (is_reboot_command(line))
+  const Result<std::string> line = command_line(words, args.has("exec"));
+  if (!line) return fail(line.error());
+  if (is_reboot_command(*line))
     cli.terminal.err(
         "warning: `run` does not wait for a machine to return from a reboot, so all selected machines may be "
         "down at once\n"
         "hint:  `p2p_admin reboot` drains each node and waits until its machine is back\n");
-  return Value{{"command", line}};
+  return Value{{"command", *line}};
 }
 
 /// On a protected context, and when all nodes are meant without having been named.
@@ -203,13 +200,19 @@ Error with_start_hint(P2PClient& client, Error error, const Value& body) {
 /// Sends a dry run for --dry-run and --raw. Otherwise, and for --raw afterwards, starts the job.
 Result<Value> plan_or_start(const Invocation& args, CliContext& cli, P2PClient& client, Value body,
                             const JobSubmission& how) {
-  if (!args.has("dry-run") && !wants_raw_view(args)) return how.post(client, body);
-  Result<Value> plan = how.post(client, Value(body).set("dry_run", true));
+  RiskConsent own_consent(args, cli, client);
+  RiskConsent& consent = how.consent == nullptr ? own_consent : *how.consent;
+  const auto post = [&](const Value& request) {
+    return consent.send(
+        [&](const Acceptance& accepted) { return how.post(client, with_acceptance(request, accepted)); });
+  };
+  if (!args.has("dry-run") && !wants_raw_view(args)) return post(body);
+  Result<Value> plan = post(Value(body).set("dry_run", true));
   if (!plan) return plan;
   if (auto usable = check_raw_view(args, cli, *plan); !usable) return fail(usable.error());
   if (args.has("dry-run")) return plan;
   select_exactly(body, {cell_text((*plan)["nodes"][0]["node_id"])});
-  return how.post(client, body);
+  return post(body);
 }
 
 /// A node of an earlier release leaves machines that are off out of the job. Names them, and returns whether there may be any.
@@ -231,13 +234,22 @@ bool report_left_out(CliContext& cli, P2PClient& client, const Value& job, const
 }
 
 /// `follows`: the response also carries the output.
-Result<Value> send_job(P2PClient& client, const Value& body, bool follows) {
+Result<Value> send_job(P2PClient& client, Value request, bool follows) {
+  // A command without selectors means all machines, which a request has to say.
+  if (const Value& given = request;
+      given["select"].is_null() && given["in"].is_null() && given["runbook"].is_null())
+    select_exactly(request, {"*"});
+  const Value& body = request;
   // The node checks all machines before it responds to an upgrade.
   client.set_timeout(body["upgrade"].is_null() ? time_for_request : std::chrono::seconds(0));
   Result<Value> job = follows ? post_followed_job(client, body) : client.post("/jobs", body);
   const bool may_adapt = body["strict_select"].is_null();  // to an earlier release
   if (may_adapt && follows && !job && job.error().code() == Errc::invalid_request)
     job = client.post("/jobs", body);
+  if (!job && lacks_acceptance(job.error())) {
+    Result<Value> older = without_acceptance(body);
+    return older ? send_job(client, *std::move(older), follows) : older;
+  }
   if (may_adapt && !job && is_unknown_member(job.error())) job = submit_to_older_node(client, body);
   client.set_timeout(time_for_request);
   return job ? job : fail(with_start_hint(client, job.error(), body));
@@ -290,8 +302,7 @@ Result<int> check_and_start(const Invocation& args, CliContext& cli, NodeSession
 
 Result<int> run_job(const Invocation& args, CliContext& cli) {
   if (args.has("runbook")) return run_runbook(args, cli);
-  if (args.has("keep-available"))
-    return fail(Errc::invalid_params, "--keep-available: only valid with --runbook");
+  if (args.has("accept")) return fail(Errc::invalid_params, "--accept: only valid with --runbook");
   Result<Value> body = job_body(args, cli);
   if (!body) return fail(body.error());
   const bool has_warned = warn_of_ignored_input(args, cli, false);
@@ -312,6 +323,10 @@ Result<Value> post_job(P2PClient& client, const Value& body) { return send_job(c
 Result<Value> post_retry(P2PClient& client, const std::string& id, const Value& options) {
   client.set_timeout(time_for_request);
   Result<Value> job = client.post(job_path(id) + "/retry", options);
+  if (!job && lacks_acceptance(job.error())) {
+    const Result<Value> older = without_acceptance(options);
+    return older ? post_retry(client, id, *older) : older;
+  }
   if (!job && (job.error().code() == Errc::not_found || job.error().code() == Errc::method_not_found))
     job = retry_on_older_node(client, id, options);
   return job ? job : fail(with_start_hint(client, job.error(), options));
@@ -343,6 +358,9 @@ void print_job_warnings(CliContext& cli, const Value& job, const Value& shown) {
   for (std::size_t i = 0; i < warnings.size(); ++i)
     if (!known.is_array() || std::ranges::count(known.as_array(), warnings[i]) == 0)
       cli.terminal.err("warning: " + cell_text(warnings[i]) + '\n');
+  for (const std::string& note : job["notes"].get<std::vector<std::string>>())
+    if (!shown["notes"].is_array() || std::ranges::count(shown["notes"].as_array(), Value(note)) == 0)
+      cli.terminal.note(escape_control(note) + '\n');
   const bool needs_permission =
       job["unit"].is_object() || (job["kind"] == Value("command") && job["as"].is_string());
   if (needs_permission && job["dry_run"] == Value(true) && job["denied"].is_null())
@@ -413,15 +431,6 @@ Result<Value> env_member(const std::vector<std::string>& names) {
   return env;
 }
 
-const std::string* word_that_loses_quotes(const std::vector<std::string>& words) {
-  if (words.size() < 2) return nullptr;
-  const auto found = std::ranges::find_if(words, [](const std::string& word) {
-    if (word.empty() || word.starts_with('#') || word.starts_with('~')) return true;
-    return word.find_first_of(" \t\n'\"\\$`*?|&;<>()[") != std::string::npos;
-  });
-  return found == words.end() ? nullptr : &*found;
-}
-
 Result<Value> script_members(std::string script, std::string_view line_endings) {
   if (is_utf16(script)) return fail(Errc::invalid_params, "--script: the file " + encoding_error(script));
   if (script.find('\0') < script.find('\n'))
@@ -465,9 +474,11 @@ Result<Value> job_body(const Invocation& args, CliContext& cli) {
   if (Value select = selectors_of(args); select.size() > 0) body->set("select", std::move(select));
   if (args.has("batch")) body->set("batch", parse_amount(args.text("batch")));
   for (const char* key : {"max-failures", "batch-wait"})
-    if (args.has(key) && !args.has("batch"))
-      cli.terminal.err(
-          fmt::format("warning: --{} has no effect without --batch: all nodes start at once\n", key));
+    if (args.has(key) && !args.has("batch") && !args.has("wait-offline"))
+      return fail(
+          Errc::invalid_params,
+          fmt::format("--{}: has no effect without --batch, because all nodes start at once; add --batch",
+                      key));
   // --batch implies --max-failures 0.
   if (args.has("max-failures") || args.has("batch"))
     body->set("max_failures", parse_amount(args.text("max-failures", "0")));
@@ -589,15 +600,15 @@ Command run_command() {
            {"--runbook", "NAME",
             "start this runbook; the words of COMMAND are its parameters, as NAME=VALUE, and selectors "
             "narrow its machines"},
-           {.names = "--keep-available",
-            .purpose = "with a runbook that reboots: never stop a service's last ready copy"}},
+           accept_option,
+           keep_available_spelling},
       .option_sets = fleet_change_options,
       .examples =
           {"p2p_admin run --node 'web-*' -- systemctl is-active nginx",
            "p2p_admin run --as root --role worker --batch 25% -- 'apt-get update && apt-get -y upgrade'",
            "p2p_admin run --stdin --node db-1 --as postgres -- psql < fix.sql",
            "p2p_admin run --in shop -- python3 manage.py clearsessions", "p2p_admin run --group -- uname -r",
-           "p2p_admin run --node web-1 --exec -- rm -r '/srv/shop old'",
+           "p2p_admin run --node web-1 --exec -- find /srv -name '*.tmp'",
            "p2p_admin run --node db-1 --raw -- tar -cz /etc > etc.tar.gz",
            "p2p_admin run --node db-1 --env PGPASSWORD -- pg_dump -f /srv/shop.sql shop",
            "p2p_admin run --label env=prod --var DB_PASSWORD --script dump.sh",

@@ -1,11 +1,12 @@
-// How `run` builds the request of POST /jobs and starts the job; `jobs retry` uses parts of it. It warns where the shell of
-// the nodes would not see what was typed, and refuses a script whose bytes are ambiguous.
+// How `run` builds the request of POST /jobs and starts the job; `jobs retry` uses parts of it. It refuses a command or a
+// script whose meaning is ambiguous.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "cli/cli_context.hpp"
+#include "cli/command_line/accepting.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
 
@@ -20,14 +21,9 @@ inline constexpr Option detach_job_option{.names = "--detach",
                                           .purpose = "print the job id and return without waiting"};
 inline constexpr Option plan_job_option{.names = "--dry-run",
                                         .purpose = "print the nodes and batches without running anything"};
-inline constexpr Option allow_outage_option{
-    .names = "--allow-outage",
-    .purpose = "restart coordinators and hubs even if the cluster loses its majority or its tunnels"};
-inline constexpr Option keep_available_option{
-    .names = "--keep-available",
-    .purpose = "wait, and then fail, instead of stopping a service's last ready copy"};
 inline constexpr Option ignore_services_option{
-    .names = "--ignore-services", .purpose = "do not wait for deployed services, before or after a restart"};
+    .names = "--ignore-services",
+    .purpose = "do not wait for deployed services after a restart, or to avoid an accepted outage"};
 inline constexpr Option force_restart_option{
     .names = "--force",
     .purpose = "restart despite locks and package managers, and even if the node would not start again"};
@@ -49,9 +45,6 @@ inline constexpr std::chrono::seconds time_for_request{30};  ///< --timeout of `
 
 /// The member `env`: these variables with their values in this process's environment. invalid_params when one is not set.
 [[nodiscard]] Result<Value> env_member(const std::vector<std::string>& names);
-
-/// The first of several words that the shell will split or interpret once they are joined; null when there is none.
-[[nodiscard]] const std::string* word_that_loses_quotes(const std::vector<std::string>& words);
 
 /// The members `script` or `script_base64` for these bytes. `line_endings`: "auto", "lf" or "keep". invalid_params names
 /// the cause.
@@ -77,7 +70,7 @@ void name_job(Value& body, const std::vector<std::string>& paths);
 
 [[nodiscard]] std::vector<std::string> node_ids_in(const Value& rows);
 
-/// Prints the warnings of a plan or job, except those that the plan `shown` has.
+/// Prints the warnings and notes of a plan or job, except those that the plan `shown` has.
 void print_job_warnings(CliContext& cli, const Value& job, const Value& shown = {});
 
 /// For --detach. Returns the exit status.
@@ -92,6 +85,7 @@ void select_exactly(Value& body, const std::vector<std::string>& nodes);
 struct JobSubmission {
   Value shown_plan{};  ///< its warnings are not repeated
   std::function<Result<Value>(P2PClient& client, const Value& body)> post = &post_job;
+  RiskConsent* consent = nullptr;  ///< of an earlier request of the same command
 };
 
 /// Starts the job, or prints its plan for --dry-run. Follows its output unless --detach was given, and sends it standard
@@ -99,8 +93,15 @@ struct JobSubmission {
 [[nodiscard]] Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,
                                            const Value& body, const JobSubmission& how = {});
 
-/// Adds --allow-outage, --force, --wait-jobs, --keep-available and --ignore-services to a request, as far as the command has them.
+/// Adds --force, --wait-jobs, --keep-available and --ignore-services to a request, as far as the command has them.
 void add_restart_options(const Invocation& args, Value& body);
+
+/// The request with the member `accept`, unless that would be empty.
+[[nodiscard]] Value with_acceptance(Value body, const Acceptance& accepted);
+
+/// Gets the plan of a request, asking about its risks, and prints its warnings.
+[[nodiscard]] Result<Value> show_job_plan(CliContext& cli, P2PClient& client, const Value& body,
+                                          const JobSubmission& how, RiskConsent& consent);
 
 /// Like `start_and_follow`, but asks first on every context, and then starts exactly the machines that were shown.
 [[nodiscard]] Result<int> confirm_and_follow(const Invocation& args, CliContext& cli, NodeSession& session,

@@ -4,6 +4,7 @@
 #include <p2p/detail/base64.hpp>
 
 #include "cli/command_line/parser.hpp"
+#include "cli/command_line/unquoted_command.hpp"
 
 namespace p2p {
 namespace {
@@ -19,9 +20,8 @@ std::string sent_script(std::string script, std::string_view line_endings = "aut
   return bytes;
 }
 
-std::string word_losing_quotes(const std::vector<std::string>& words) {
-  const std::string* word = word_that_loses_quotes(words);
-  return word == nullptr ? "none" : *word;
+std::string line_for_shell(const std::vector<std::string>& words) {
+  return shell_line(words).value_or("refused");
 }
 
 TEST(RunScript, arrives_byte_for_byte) {
@@ -48,11 +48,17 @@ TEST(RunScript, is_refused_with_the_cause_when_its_lines_are_ambiguous) {
   EXPECT_TRUE(sent_script("l\0s\0\n\0"s).contains("UTF-16"));
 }
 
-TEST(RunCommand, a_word_that_the_shell_would_split_or_expand_is_found) {
-  for (const char* word : {"shop old", "", "a;b", "$HOME", "*.log", "it's", "#1", ">", "~", "/et[c]"})
-    EXPECT_EQ(word_losing_quotes({"rm", word}), word);
-  EXPECT_EQ(word_losing_quotes({"rm -r 'shop old'"}), "none");
-  EXPECT_EQ(word_losing_quotes({"ls", "-l", "a=b", "+%F"}), "none");
+TEST(RunCommand, each_of_several_words_stays_one_argument) {
+  EXPECT_EQ(line_for_shell({"rm", "-rf", "shop old", ""}), "rm -rf 'shop old' ''");
+  EXPECT_EQ(line_for_shell({"rm", "{a,b}"}), "rm '{a,b}'");
+  EXPECT_EQ(line_for_shell({"rm -r 'shop old' | wc"}), "rm -r 'shop old' | wc");
+  EXPECT_EQ(line_for_shell({"A=1", "ls", "-l", "a=b", "+%F"}), "A=1 ls -l a=b +%F");
+}
+
+TEST(RunCommand, a_word_that_may_be_shell_syntax_is_refused) {
+  for (const char* word : {"a;b", "$HOME", "*.log", "it's", "#1", ">", "~", "/et[c]", "a\nb"})
+    EXPECT_EQ(line_for_shell({"rm", word}), "refused") << word;
+  EXPECT_EQ(line_for_shell({"rm -r", "shop"}), "refused");
 }
 
 TEST(RunCommand, our_options_between_its_words_are_refused) {
@@ -60,7 +66,7 @@ TEST(RunCommand, our_options_between_its_words_are_refused) {
   for (const Words& words :
        {Words{"run", "apt-get", "-y", "upgrade"}, Words{"run", "--node", "run", "grep", "-qv", "x", "F"},
         Words{"-y", "run", "curl", "--timeout", "5", "url"}, Words{"run", "rm", "-v", "--", "x"},
-        Words{"run", "git", "checkout", "--", "file"},
+        Words{"run", "git", "checkout", "--", "file"}, Words{"run", "apt-get", "upgrade", "-y"},
         Words{"run", "--script", "F", "a", "--dry-run", "b"}}) {
     const ParsedCommandLine line = parse_command_line(words);
     ASSERT_TRUE(line.error) << testing::PrintToString(words);
@@ -76,7 +82,7 @@ TEST(RunCommand, a_hint_does_not_turn_the_name_of_a_node_into_a_command_for_all_
 }
 
 TEST(RunCommand, our_options_after_its_words_still_apply_and_cause_a_warning) {
-  const ParsedCommandLine line = parse_command_line({"run", "apt-get", "upgrade", "-y", "--node", "web-1"});
+  const ParsedCommandLine line = parse_command_line({"run", "uptime", "-y", "--node", "web-1"});
   EXPECT_FALSE(line.error);
   EXPECT_TRUE(line.invocation.has("yes"));
   EXPECT_TRUE(line.warning.starts_with("warning: -y was read as an option of run")) << line.warning;

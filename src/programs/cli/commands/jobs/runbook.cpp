@@ -14,6 +14,7 @@
 #include "cli/output/changes.hpp"
 #include "cli/output/details.hpp"
 #include "cli/output/dry_run.hpp"
+#include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
 
 namespace p2p {
@@ -104,6 +105,14 @@ Result<void> allow_only_options(const Invocation& args, std::vector<std::string_
   return {};
 }
 
+Result<Value> restart_job_to_store(const Invocation& args, Result<Value> job) {
+  const Result<Acceptance> accepted = acceptance_of(args);
+  if (!accepted) return fail(accepted.error());
+  if (!job) return job;
+  std::erase_if(job->make_object(), [](const Member& each) { return each.first == "allow_outage"; });
+  return with_acceptance(*std::move(job), *accepted);
+}
+
 /// The request that `run`, `unit`, `reboot` or `patch` would send with these options.
 Result<Value> runbook_job(Invocation args, CliContext& cli, const NodeSession& session) {
   const std::string kind = args.has("patch")    ? "patch"
@@ -128,9 +137,9 @@ Result<Value> runbook_job(Invocation args, CliContext& cli, const NodeSession& s
         Value{{"unit", Value{{"name", args.text("unit")}, {"action", args.text("action", "restart")}}}});
   }
   args.command = &model;
-  if (kind != "run") return kind == "patch" ? patch_body(args) : reboot_body(args);
-  if (args.has("keep-available"))
-    return fail(Errc::invalid_params, "--keep-available: only valid with --reboot");
+  if (kind != "run")
+    return restart_job_to_store(args, kind == "patch" ? patch_body(args) : reboot_body(args));
+  if (args.has("accept")) return fail(Errc::invalid_params, "--accept: only valid with --reboot");
   Result<Value> job = job_body(args, cli);
   if (const std::string user = as_user(args, session); job && !user.empty()) job->set("as", user);
   return job;
@@ -197,6 +206,13 @@ Result<int> report_runbooks(CliContext& cli, const Result<Value>& change) {
 /// A definition without `for` has no grants. The node wants to be told so, but an earlier release refuses that member.
 Result<Value> post_runbooks(NodeSession& session, Value request) {
   Result<Value> change = session.client().post("/runbooks", request);
+  if (!change && change.error().message().ends_with("unknown member renew")) {  // it has no other defaults
+    std::erase_if(request.make_object(), [](const Member& each) { return each.first == "renew"; });
+    change = session.client().post("/runbooks", request);
+  }
+  if (!change && change.error().message().ends_with("unknown member accept"))
+    change.error().with(
+        "hint", "--accept requires a later release; upgrade the cluster first with p2p_admin upgrade");
   if (!change && change.error().message().ends_with("unknown member for"))
     change.error().with("hint",
                         "--for requires a later release; upgrade the cluster first with p2p_admin upgrade");
@@ -215,6 +231,11 @@ Result<int> save_runbooks(const Invocation& args, CliContext& cli, NodeSession& 
   return report_runbooks(cli, post_runbooks(session, request.set("dry_run", args.has("dry-run"))));
 }
 
+/// A word that only mentions a parameter may be the script of `sh -c`.
+bool is_param_reference(const std::string& word) {
+  return (word.starts_with("$P2P_PARAM_") || word.starts_with("${P2P_PARAM_")) && !word.contains(' ');
+}
+
 Result<int> set_runbook(const Invocation& args, CliContext& cli, NodeSession& session) {
   Value definition{{"name", args.text("NAME")}};
   if (args.has("description")) definition.set("description", args.text("description"));
@@ -228,12 +249,12 @@ Result<int> set_runbook(const Invocation& args, CliContext& cli, NodeSession& se
   }
   session.client().set_timeout(time_for_request);
   if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
-  if (args.has("exec") && string_or_empty(definition["job"]["command"]).contains("P2P_PARAM_"))
-    cli.terminal.err(
-        "warning: with --exec, no shell replaces $P2P_PARAM_NAME; omit it, and quote the whole command\n");
+  if (args.has("exec") && std::ranges::any_of(args.all("COMMAND"), &is_param_reference))
+    return fail(Errc::invalid_params,
+                "--exec: no shell would replace $P2P_PARAM_NAME; omit it, and quote the whole command");
   if (args.has("unit"))
     cli.terminal.note("each machine must list the unit in its setting system.services_allow\n");
-  return save_runbooks(args, cli, session, Value{{"runbooks", Array(1, definition)}});
+  return save_runbooks(args, cli, session, Value{{"runbooks", Array(1, definition)}, {"renew", true}});
 }
 
 Result<int> apply_runbooks(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -258,13 +279,16 @@ Result<int> apply_runbooks(const Invocation& args, CliContext& cli, NodeSession&
 Result<int> export_runbooks(const Invocation&, CliContext& cli, NodeSession& session) {
   const Result<Value> all = session.client().get("/runbooks?export=1");
   if (!all) return fail(all.error());
-  for (const Value& each : (*all)["runbooks"].as_array())
-    if (each["job"] == Value::object())
-      cli.terminal.err("warning: runbook " + cell_text(each["name"]) +
-                       " is exported without its job: " + cell_text(each["description"]) + '\n');
+  int status = 0;
+  for (const Value& each : (*all)["runbooks"].as_array()) {
+    if (each["job"] != Value::object()) continue;
+    cli.terminal.err("error: runbook " + cell_text(each["name"]) +
+                     " is exported without its job: " + cell_text(each["description"]) + '\n');
+    status = exit_partial;
+  }
   is_machine_readable(cli.output) ? print_document(cli.terminal, cli.output, *all)
                                   : cli.terminal.out(runbook_file_text((*all)["runbooks"].as_array()));
-  return 0;
+  return status;
 }
 
 Value runbook_table_row(const Value& row) {
@@ -371,7 +395,7 @@ Command runbook_set_command() {
       {.names = "--allow-empty",
        .purpose = "accept a --node that has not joined yet; a run that selects nothing still fails"},
       {"--timeout", "DUR", "time limit on each node"},
-      keep_available_option};
+      accept_option};
   constexpr std::string_view never_saved[] = {"stdin", "env", "group", "raw", "detach", "runbook"};
   for (const Command& model : {run_command(), patch_command(), reboot_command()})
     for (const Option& option : model.options)
@@ -399,6 +423,7 @@ Command runbook_set_command() {
       .description =
           "Replaces the whole runbook, and starts nothing. The job has the options and defaults of `run`, "
           "`unit`, `reboot` or `patch`. The script is copied now, and the machines are selected at each run. "
+          "In a command, and in a script without a #! line, a pipeline fails if one of its commands does. "
           "Start it with `run --runbook NAME`."};
 }
 
@@ -406,9 +431,9 @@ Command runbook_set_command() {
 
 Result<int> run_runbook(const Invocation& args, CliContext& cli) {
   if (auto valid = check_runbook_words(args); !valid) return fail(valid.error());
-  if (auto valid =
-          allow_only_options(args, {"runbook", "dry-run", "detach", "group", "raw", "keep-available"}, {},
-                             "with --runbook, because the runbook defines the job");
+  if (auto valid = allow_only_options(
+          args, {"runbook", "dry-run", "detach", "group", "raw", "accept", "keep-available"}, {},
+          "with --runbook, because the runbook defines the job");
       !valid)
     return fail(valid.error());
   const Result<Value> params = named_values(args.all("COMMAND"), "run --runbook");

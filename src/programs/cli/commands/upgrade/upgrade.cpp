@@ -83,15 +83,13 @@ Result<Value> rollout_body(const Invocation& args, Value upgrade) {
 
 /// Gets a plan that needs no upload, asks, and limits the request to the machines that were shown. Null if no node matches.
 Result<Value> confirm_upgrade(const Invocation& args, CliContext& cli, NodeSession& session,
-                              const std::string& what, Value& body) {
+                              const std::string& what, Value& body, RiskConsent& consent) {
   session.client().set_timeout(time_for_request);
   if (auto known = check_selection(args, cli, session); !known) return fail(known.error());
   if (Value select = selectors_of(args); select.size() > 0) body.set("select", std::move(select));
-  Result<Value> plan =
-      post_job(session.client(),
-               Value(body).set("dry_run", true).set("upgrade", Value(body["upgrade"]).set("check", false)));
+  const Value request = Value(body).set("upgrade", Value(body["upgrade"]).set("check", false));
+  Result<Value> plan = show_job_plan(cli, session.client(), request, {}, consent);
   if (!plan) return plan.error().code() == Errc::node_not_found ? Value() : plan;
-  print_job_warnings(cli, *plan);
   const std::vector<std::string> nodes = node_ids_in((*plan)["nodes"]);
   if (auto agreed = args.has("dry-run") ? Result<void>() : confirm_nodes(args, cli, session, what, nodes);
       !agreed)
@@ -121,7 +119,8 @@ Result<int> install_upgrade(const Invocation& args, CliContext& cli, NodeSession
   if (!previous) return fail(previous.error());
   Result<Value> body =
       rollout_body(args, Value{{"packages", hashes_of(*packages)}, {"previous", hashes_of(*previous)}});
-  const Result<Value> plan = body ? confirm_upgrade(args, cli, session, "upgrade", *body) : body;
+  RiskConsent consent(args, cli, session.client());
+  const Result<Value> plan = body ? confirm_upgrade(args, cli, session, "upgrade", *body, consent) : body;
   if (!plan) return fail(plan.error());
   if (plan->is_null()) return report_no_match(args, cli);
   for (const std::vector<LocalPackage>* files : {&*packages, &*previous})
@@ -132,7 +131,7 @@ Result<int> install_upgrade(const Invocation& args, CliContext& cli, NodeSession
   });
   if (live > 0)
     cli.terminal.note(fmt::format("checking {}\n", quantity(static_cast<std::size_t>(live), "node")));
-  return start_and_follow(args, cli, session, *body, {.shown_plan = *plan});
+  return start_and_follow(args, cli, session, *body, {.shown_plan = *plan, .consent = &consent});
 }
 
 Result<int> check_something_was_rolled_back(const Invocation& args, P2PClient& client,
@@ -153,7 +152,9 @@ Result<int> roll_back_upgrade(const Invocation& args, CliContext& cli, NodeSessi
   const Result<std::vector<LocalPackage>> packages = read_packages(args, "FILE");
   if (!packages) return fail(packages.error());
   Result<Value> body = rollout_body(args, Value{{"action", "rollback"}, {"packages", hashes_of(*packages)}});
-  const Result<Value> plan = body ? confirm_upgrade(args, cli, session, "upgrade rollback", *body) : body;
+  RiskConsent consent(args, cli, session.client());
+  const Result<Value> plan =
+      body ? confirm_upgrade(args, cli, session, "upgrade rollback", *body, consent) : body;
   if (!plan) return fail(plan.error());
   if (plan->is_null()) return report_no_match(args, cli);
   std::string id;
@@ -167,14 +168,15 @@ Result<int> roll_back_upgrade(const Invocation& args, CliContext& cli, NodeSessi
                        ", so that it upgrades no further machine\n");
     return job;
   };
-  const Result<int> status = start_and_follow(args, cli, session, *body, {*plan, post});
+  const Result<int> status = start_and_follow(args, cli, session, *body, {*plan, post, &consent});
   if (status != 0 || id.empty() || args.has("detach")) return status;
   return check_something_was_rolled_back(args, session.client(), id);
 }
 
 Result<int> finish_upgrade(const Invocation& args, CliContext& cli, NodeSession& session) {
   Value body{{"upgrade", Value{{"action", "finish"}}}};
-  const Result<Value> plan = confirm_upgrade(args, cli, session, "upgrade finish", body);
+  RiskConsent consent(args, cli, session.client());
+  const Result<Value> plan = confirm_upgrade(args, cli, session, "upgrade finish", body, consent);
   if (!plan) return fail(plan.error());
   if (plan->is_null()) return report_no_match(args, cli);
   return start_and_follow(args, cli, session, body, {.shown_plan = *plan});
@@ -204,8 +206,9 @@ Command upgrade_command() {
        "change machines that are off when they return within this time; 0 reports them as failed", "30d"},
       wait_jobs_option,
       force_restart_option,
-      allow_outage_option,
-      keep_available_option,
+      accept_option,
+      {.names = "--keep-available",
+       .purpose = "refuse a restart that interrupts a service's last ready copy"},
       ignore_services_option,
       plan_job_option,
       detach_job_option};
