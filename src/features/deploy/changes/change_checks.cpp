@@ -13,19 +13,6 @@
 namespace p2p {
 namespace {
 
-/// --replace-after outlasts the deployment that gave it, so a later --failover could seem to work and have no effect.
-std::optional<std::string> late_replacement_warning(const Deployment& planned) {
-  if (!planned.copies || !planned.copies->failover ||
-      planned.copies->replace_after <= *planned.copies->failover)
-    return std::nullopt;
-  constexpr std::chrono::seconds second(1);
-  return fmt::format(
-      "{}: despite --failover, a lost copy is replaced only after the {} s of its --replace-after; "
-      "deploy it with --replace-after {}s",
-      planned.service, planned.copies->replace_after / second,
-      lease_length(*planned.copies->failover) / second);
-}
-
 /// Refuses a key of service.toml that a possible writer or a node of the rollout does not know.
 Result<void> check_key_is_known(const ClusterContext& self, const Deployment& next, const FleetNodes& nodes,
                                 std::string_view key, int level) {
@@ -97,23 +84,21 @@ Result<void> permit_failover(const ClusterContext& self, const DeploymentTable& 
   return is_dry_run ? Result<void>() : raise_format_for_databases(self.state);
 }
 
-void add_format_warnings(const ClusterContext& self, const DeploymentTable& table, const Deployment& next,
-                         std::vector<std::string>& warnings) {
+void add_format_notes(const ClusterContext& self, const DeploymentTable& table, const Deployment& next,
+                      std::vector<std::string>& notes) {
   if (next.copies && table.last_epoch == 0 && state_format(self.state) < databases_format &&
       !self.state.read(format_permit_file))
-    warnings.emplace_back(
+    notes.emplace_back(
         "the first use of --copies raises the coordinators' state format to 4, which prevents a downgrade to "
         "1.2.0 or earlier");
   if (next.has_short_failover() && state_format(self.state) < databases_format)
-    warnings.emplace_back(
+    notes.emplace_back(
         "--failover requires state format 5 on the coordinators, which earlier releases cannot read");
 }
 
-void add_failover_warnings(const ClusterContext& self, const Deployment& next,
-                           std::vector<std::string>& warnings) {
-  if (auto warning = late_replacement_warning(next)) warnings.push_back(*std::move(warning));
+void add_failover_notes(const ClusterContext& self, const Deployment& next, std::vector<std::string>& notes) {
   if (next.has_short_failover() && self.leadership.is_networked())
-    warnings.push_back(fmt::format(
+    notes.push_back(fmt::format(
         "{} is exclusive, and with this --failover, {} s without a writer (the coordinator that makes "
         "changes) can stop it{}",
         next.service, next.failover().setting / std::chrono::seconds(2),
@@ -121,9 +106,21 @@ void add_failover_warnings(const ClusterContext& self, const Deployment& next,
                                             : "; with fewer than three coordinators, it then stays down for "
                                               "40 s if the writer has restarted"));
   else if (next.is_exclusive() && self.leadership.is_networked())
-    warnings.push_back(next.service +
-                       " is exclusive, so it stops when its node reaches no writer (the coordinator that "
-                       "makes changes) for 30 s");
+    notes.push_back(next.service +
+                    " is exclusive, so it stops when its node reaches no writer (the coordinator that "
+                    "makes changes) for 30 s");
+}
+
+std::optional<std::string> late_replacement_warning(const Deployment& planned) {
+  if (!planned.copies || !planned.copies->failover ||
+      planned.copies->replace_after <= *planned.copies->failover)
+    return std::nullopt;
+  constexpr std::chrono::seconds second(1);
+  return fmt::format(
+      "{}: despite --failover, a lost copy is replaced only after the {} s of its --replace-after; "
+      "deploy it with --replace-after {}s",
+      planned.service, planned.copies->replace_after / second,
+      lease_length(*planned.copies->failover) / second);
 }
 
 }  // namespace p2p

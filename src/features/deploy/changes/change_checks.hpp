@@ -23,12 +23,13 @@ namespace p2p {
 [[nodiscard]] Result<void> permit_failover(const ClusterContext& self, const DeploymentTable& table,
                                            const Deployment& next, bool is_dry_run);
 
-/// Warns that the deployment raises the state format. Call it before `permit_failover`, which may do so.
-void add_format_warnings(const ClusterContext& self, const DeploymentTable& table, const Deployment& next,
-                         std::vector<std::string>& warnings);
-/// Explains when an exclusive service stops, and when it is replaced.
-void add_failover_warnings(const ClusterContext& self, const Deployment& next,
-                           std::vector<std::string>& warnings);
+/// Says that the deployment raises the state format. Call it before `permit_failover`, which may do so.
+void add_format_notes(const ClusterContext& self, const DeploymentTable& table, const Deployment& next,
+                      std::vector<std::string>& notes);
+/// Explains when an exclusive service stops.
+void add_failover_notes(const ClusterContext& self, const Deployment& next, std::vector<std::string>& notes);
+/// --replace-after outlasts the deployment that gave it, so a later --failover could seem to work and have no effect.
+[[nodiscard]] std::optional<std::string> late_replacement_warning(const Deployment& planned);
 /// Any coordinator may become the writer, and an older one would move a stateful copy away from its data.
 [[nodiscard]] Result<void> check_stateful_survives(const ClusterContext& self, const Deployment& next,
                                                    const FleetNodes& nodes);

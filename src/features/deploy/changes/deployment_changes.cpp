@@ -14,6 +14,7 @@
 #include "deploy/data/data_warnings.hpp"
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/deployment_rights.hpp"
+#include "deploy/plans/deployment_risks.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/plans/rollback_plan.hpp"
@@ -22,7 +23,6 @@
 #include "deploy/releases/release_plan.hpp"
 #include "deploy/routes/deployment_page.hpp"
 #include "deploy/table/deployment_definition.hpp"
-#include "hosting/settings/vars_toml.hpp"
 #include "model/definition_digest.hpp"
 #include "model/rights.hpp"
 
@@ -35,17 +35,7 @@ Result<void> check_unchanged(const std::string& service, const Deployment* curre
   return check_match(if_match, deployment_digest(current), "deployment " + service);
 }
 
-DeploymentChanges::Done with_more_warnings(std::vector<std::string> more, DeploymentChanges::Done done) {
-  return [more = std::move(more), done = std::move(done)](Result<DeploymentPage> page) mutable {
-    if (page && !more.empty()) {
-      if (!page->warnings) page->warnings.emplace();
-      std::ranges::move(more, std::back_inserter(*page->warnings));
-    }
-    done(std::move(page));
-  };
-}
-
-/// `apply` and rollbacks skip disabled copies in their plans. Those that remain in a rollout count as failures.
+/// A plan skips disabled copies, unless no other copy could try the version.
 std::optional<std::string> disabled_copies_warning(const Deployment& next, const FleetNodes& nodes) {
   const Rollout& rollout = next.rollout;
   if (!next.is_rolling() || rollout.is_rolling_back || rollout.package.empty()) return std::nullopt;
@@ -58,13 +48,19 @@ std::optional<std::string> disabled_copies_warning(const Deployment& next, const
       disabled.push_back(part.id);
   }
   if (disabled.empty()) return std::nullopt;
-  const bool stops =
-      disabled.size() > rollout.max_failures || disabled.size() == rollout.count(RolloutNode::Outcome::open);
   const char* const ending = rollout.may_roll_back ? " and be rolled back" : " and stop";
   return fmt::format(
       "{0} is disabled on {1}; if it stays so, the rollout will fail there{2}; enable it first with "
       "`p2p_admin service enable {0} --node {3}`",
-      next.service, fmt::join(disabled, ", "), stops ? ending : "", fmt::join(disabled, ","));
+      next.service, fmt::join(disabled, ", "), ending, fmt::join(disabled, ","));
+}
+
+/// The package's own settings count if it has been uploaded, and otherwise those that the request quotes.
+Result<void> check_offered_settings(const DeploymentRequest& request,
+                                    const Result<PackageReplicas::Settings>& found) {
+  if (!found) return check_service_toml(request.service_toml, request.service, request.file);
+  if (!found->text) return fail(found->text.error());
+  return check_service_toml(*found->text, request.service, request.file);
 }
 
 }  // namespace
@@ -102,6 +98,8 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
         request.package, !request.is_dry_run,
         [this, request, if_match, by,
          respond = std::move(done)](const Result<PackageReplicas::Settings>& found) mutable {
+          if (auto valid = check_offered_settings(request, found); !valid)
+            return respond(fail(valid.error()));
           // Placing copies requires the settings, which say whether the service is exclusive. Other deployments may begin
           // before their package has arrived.
           const Deployment* const current = table_.snapshot().find(request.service);
@@ -115,7 +113,6 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
           respond = checking_variables(request.package,
                                        found ? found->variables : variables_of(request.service_toml),
                                        std::move(respond));
-          auto warnings = found ? found->warnings : untyped_var_warnings_of(request.service_toml);
           OfferedVersion version{request.package, "its settings cannot be read yet; upload it first"};
           if (found)
             version = {request.package, found->owner_obstacle, found->variables};
@@ -125,8 +122,7 @@ void DeploymentChanges::deploy(const DeploymentRequest& wanted, const std::strin
             version = {request.package, obstacle_to_owner_in(request.service_toml),
                        variables_of(request.service_toml)};
           version.settings = request.settings;
-          plan_and_start(request, version, if_match, by,
-                         with_more_warnings(std::move(warnings), std::move(respond)));
+          plan_and_start(request, version, if_match, by, std::move(respond));
         });
   };
   if (wanted.is_dry_run) return start({});
@@ -145,7 +141,6 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const O
     if (auto checked = request.is_canary ? check_canaries_survive(node_, nodes) : Result<void>(); !checked)
       return (*respond)(fail(checked.error()));
     const Author author{by.subject, rfc3339(node_.clock.wall())};
-    std::optional<std::vector<std::string>> added;
     Result<DeploymentPage> page = change(
         request.service, nodes, request.is_dry_run, by,
         [&](const Deployment* current) -> Result<Deployment> {
@@ -153,11 +148,9 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const O
             return fail(same.error());
           Result<Deployment> next = plan_deployment(current, request, nodes, author);
           if (next && by.role != Role::admin && !next->copies) pin_to_planned_nodes(*next);
-          if (next) added = widening(current, request, *next, nodes);
           return next;
         },
         version, request);
-    if (page) page->widens_to = std::move(added);
     (*respond)(std::move(page));
   };
   fleet_.ask_all(
@@ -276,13 +269,14 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
     if (auto allowed = check_owners_version(node_, by, *planned, version, nodes); !allowed)
       return fail(allowed.error());
   }
-  const Result<std::vector<std::string>> warnings = review(*planned, nodes, is_dry_run);
-  if (!warnings) return fail(warnings.error());
+  const Result<Remarks> remarks = review(*planned, request, nodes, is_dry_run);
+  if (!remarks) return fail(remarks.error());
   const auto page_of = [&](const Deployment& deployment) {
     DeploymentPage page = deployment_page(deployment, nodes);
     add_recent_deployments(table_.snapshot().find(service), page);
     page.is_dry_run = is_dry_run;
-    page.warnings = *warnings;
+    page.warnings = remarks->warnings;
+    page.notes = remarks->notes;
     if (!is_dry_run) page.rules = (*admitted)->rules;
     return page;
   };
@@ -328,46 +322,50 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
   return page;
 }
 
-Result<std::vector<std::string>> DeploymentChanges::review(const Deployment& planned, const FleetNodes& nodes,
-                                                           bool is_dry_run) {
+Result<DeploymentChanges::Remarks> DeploymentChanges::review(const Deployment& planned,
+                                                             const DeploymentRequest& request,
+                                                             const FleetNodes& nodes, bool is_dry_run) {
   const DeploymentTable& table = table_.snapshot();
   if (auto checked = planned.copies ? check_copies_survive(node_, *planned.copies, nodes) : Result<void>();
       !checked)
     return fail(checked.error());
   if (auto checked = check_program(node_, table, planned, nodes); !checked) return fail(checked.error());
   if (auto checked = check_stateful_survives(node_, planned, nodes); !checked) return fail(checked.error());
-  std::vector<std::string> warnings = warn_of_copies(planned, nodes);
-  if (auto other = other_file_warning(table.find(planned.service), planned);
-      other && !planned.rollout.is_rollback)
-    warnings.push_back(*std::move(other));
+  const Deployment* const current = table.find(planned.service);
+  FleetNodes claimed = nodes;
+  reservations_.mark(claimed, node_.clock.now());
+  if (!request.package.empty())
+    if (auto accepted = request.accept.check(deployment_risks(current, request, planned, claimed)); !accepted)
+      return fail(accepted.error());
+  std::vector<std::string> warnings = warn_of_copies(planned, claimed), notes;
+  if (std::optional<UpdateGap> gap = update_gap(current, planned, claimed))
+    notes.push_back(std::move(gap->text));
   if (planned.rollout.is_rollback && replicas_.is_lost(planned.package))
     warnings.push_back(fmt::format(
         "this coordinator has no complete copy of {}, and has found none on another node, so the rollback "
         "fails wherever that version is not installed already; deploy its files again instead",
         short_hash(planned.package)));
-  if (auto discarded = discarded_versions_warning(table.find(planned.service), planned))
-    warnings.push_back(*std::move(discarded));
-  add_format_warnings(node_, table, planned, warnings);
+  if (auto discarded = discarded_versions_note(current, planned)) notes.push_back(*std::move(discarded));
+  add_format_notes(node_, table, planned, notes);
   if (auto permitted = permit_failover(node_, table, planned, is_dry_run); !permitted)
     return fail(permitted.error());
-  add_failover_warnings(node_, planned, warnings);
-  if (auto account = new_account_warning(planned, nodes)) warnings.push_back(*std::move(account));
+  add_failover_notes(node_, planned, notes);
+  if (auto late = late_replacement_warning(planned)) warnings.push_back(*std::move(late));
+  if (auto account = new_account_note(planned, nodes)) notes.push_back(*std::move(account));
+  if (auto types = new_types_note(planned, nodes)) notes.push_back(*std::move(types));
   if (auto account = returned_account_warning(planned, nodes)) warnings.push_back(*std::move(account));
-  return warnings;
+  return Remarks{std::move(warnings), std::move(notes)};
 }
 
 std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& next,
                                                            const FleetNodes& nodes) const {
-  FleetNodes claimed = nodes;
-  reservations_.mark(claimed, node_.clock.now());
   const Deployment* const current = table_.snapshot().find(next.service);
   std::vector<std::string> all;
   if (auto disabled = disabled_copies_warning(next, nodes)) all.push_back(*std::move(disabled));
   std::ranges::move(release_warnings(next, nodes), std::back_inserter(all));
   if (auto data = removed_data_warning(current, next, nodes)) all.push_back(*std::move(data));
   std::ranges::move(stateful_warnings(next), std::back_inserter(all));
-  if (auto gap = gap_warning(current, next, claimed)) all.push_back(*std::move(gap));
-  std::ranges::move(program_warnings(current, next, claimed), std::back_inserter(all));
+  std::ranges::move(program_warnings(current, next, nodes), std::back_inserter(all));
   std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));
   std::ranges::move(proxy_problems(next, nodes), std::back_inserter(all));
   return all;

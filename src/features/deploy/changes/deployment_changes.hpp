@@ -41,6 +41,9 @@ class DeploymentChanges {
  private:
   /// The service's next entry in the table; `current` is null when it has none.
   using Plan = std::function<Result<Deployment>(const Deployment* current)>;
+  struct Remarks {
+    std::vector<std::string> warnings, notes;
+  };
 
   void plan_and_start(const DeploymentRequest& request, const OfferedVersion& version,
                       const std::string& if_match, const Caller& by, Done done);
@@ -48,7 +51,7 @@ class DeploymentChanges {
   [[nodiscard]] Done checking_variables(std::string package, std::vector<std::string> names, Done done);
   /// The same for the page's own package, whose settings it reads first.
   [[nodiscard]] Done checking_variables(Done done);
-  /// Stores what `plan` makes, unless it is a dry run, and returns its page. `request` has the folder's commit.
+  /// Stores what `plan` makes, unless it is a dry run, and returns its page. `request` is that of a deployment, or else empty.
   [[nodiscard]] Result<DeploymentPage> change(const std::string& service, const FleetNodes& nodes,
                                               bool is_dry_run, const Caller& by, const Plan& plan,
                                               const OfferedVersion& version = {},
@@ -56,9 +59,9 @@ class DeploymentChanges {
   /// Reads the version that `plan` brings, if the user may need that to be admitted as an owner.
   void read_offered(const std::string& service, const Caller& by, const Plan& plan,
                     std::move_only_function<void(const OfferedVersion&)> done);
-  /// Checks that the cluster can run the deployment, and returns the warnings for the user.
-  [[nodiscard]] Result<std::vector<std::string>> review(const Deployment& planned, const FleetNodes& nodes,
-                                                        bool is_dry_run);
+  /// Checks that the cluster can run the deployment, and returns what the user should know.
+  [[nodiscard]] Result<Remarks> review(const Deployment& planned, const DeploymentRequest& request,
+                                       const FleetNodes& nodes, bool is_dry_run);
   [[nodiscard]] std::vector<std::string> warn_of_copies(const Deployment& next,
                                                         const FleetNodes& nodes) const;
 

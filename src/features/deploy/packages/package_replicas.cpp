@@ -122,9 +122,11 @@ void PackageReplicas::read_settings(const std::string& hash, bool may_fetch,
     const auto work = [store = store_, hash]() -> Result<Settings> {
       const Result<ArchiveFile> archive = store.load(hash);
       if (!archive) return fail(archive.error());
-      return Settings{new_settings_in(*archive), program_facts_in(*archive), settings_warnings_in(*archive),
-                      variables_of(packaged_service_toml(*archive)),
-                      obstacle_to_owner_in(packaged_service_toml(*archive))};
+      const std::string text = packaged_service_toml(*archive);
+      Settings settings{new_settings_in(*archive), program_facts_in(*archive), variables_of(text),
+                        obstacle_to_owner_in(text), text};
+      if (auto checked = check_service_toml_size(*archive); !checked) settings.text = fail(checked.error());
+      return settings;
     };
     run_on_pool(node_.loop, alive_, work, std::move(done));
   };

@@ -24,9 +24,9 @@ class PackageReplicas {
   struct Settings {
     std::vector<std::string> keys;  ///< see new_settings_in
     std::optional<ProgramFacts> program;
-    std::vector<std::string> warnings;
     std::vector<std::string> variables;
     std::string owner_obstacle;  ///< see obstacle_to_owner_in
+    Result<std::string> text;    ///< of service.toml; see check_service_toml_size
   };
 
   /// Registers its route.

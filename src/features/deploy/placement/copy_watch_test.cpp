@@ -372,10 +372,10 @@ TEST_F(KeptCopies, updates_canaries_and_rollbacks_happen_in_place) {
   EXPECT_FALSE(deploy('3', {{"canary", true}, {"select", Value{{"nodes", "a"}}}}));
   ASSERT_TRUE(deploy('3', {{"canary", true}, {"select", Value{{"nodes", "b"}}}}));
   EXPECT_EQ(after(5), "-3--");
-  for (const char* expected : {"-2--", "-1--"}) {
-    store(plan_rollback(web(), fleet_, {}).value());
-    EXPECT_EQ(after(5), expected);
-  }
+  store(plan_rollback(web(), fleet_, {}).value());
+  EXPECT_EQ(after(5), "-2--");
+  store(plan_rollback(web(), fleet_, {}, {.to = std::string(7, '1')}).value());
+  EXPECT_EQ(after(5), "-1--");
   EXPECT_EQ(web().epochs, epochs);
   store(plan_removal(web(), fleet_, {}).value());
   EXPECT_FALSE(web().copies || web().is_placed_on(node('b').row));

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "bridge/selector_checks.hpp"
 #include "deploy/data/data_record.hpp"
 #include "deploy/placement/placement.hpp"
 #include "deploy/plans/new_settings.hpp"
@@ -32,8 +33,13 @@ NodeRows fleet_rows(const FleetNodes& fleet) {
 }
 
 /// A machine that is off and not in the inventory must be selected by its id or its status.
-Result<NodesInPlan> choose(const DeploymentRequest& request, const FleetNodes& fleet) {
-  const NodeSelector select = request.select.resolved(fleet_rows(fleet));
+Result<NodesInPlan> choose(const Deployment* current, const DeploymentRequest& request,
+                           const FleetNodes& fleet) {
+  const NodeRows rows = fleet_rows(fleet);
+  const Value stored = current != nullptr ? deployment_definition(*current) : Value();
+  if (auto checked = check_exclusions(request.select, rows, exclusions_of(stored["select"])); !checked)
+    return fail(checked.error());
+  const NodeSelector select = request.select.resolved(rows);
   const std::vector<std::string> exact = select.exact_ids();
   for (const std::string& id : exact)
     if (find_node(fleet, id) == nullptr && !request.is_whole)
@@ -132,9 +138,12 @@ Result<void> check_file_is_named(const Deployment* current, const DeploymentRequ
   if (current == nullptr || current->file().empty() || !request.file.empty() || request.is_whole ||
       current->files.contains(request.package))
     return {};
-  return fail(Error(Errc::conflict, fmt::format("{} was deployed with --file {}; nothing was changed",
-                                                request.service, current->file()))
-                  .with("hint", "repeat that option, or change the service with --file service.toml"));
+  return fail(
+      Error(Errc::conflict, fmt::format("{} was deployed with --file {}; nothing was changed",
+                                        request.service, current->file()))
+          .with("hint",
+                "repeat that option, or replace the service with --file service.toml --accept removal:" +
+                    request.service));
 }
 
 void remember_file(const DeploymentRequest& request, Deployment& next) {
@@ -225,14 +234,27 @@ bool only_changes_placement(const Deployment* current, const DeploymentRequest& 
          (request.is_whole || (request.keeps_selection && request.copies));
 }
 
+/// The nodes on which the rollout ends what the service has inherited from before the upgrade.
+std::vector<std::string> renewed_nodes(const Deployment& next, const FleetNodes& fleet,
+                                       bool ServiceReport::* inherits) {
+  std::vector<std::string> ids;
+  if (!next.rollout.renews_account || next.rollout.is_rolling_back) return ids;
+  for (const RolloutNode& part : next.rollout.nodes) {
+    const FleetNode* const node = find_node(fleet, part.id);
+    const ServiceReport* const report = node == nullptr ? nullptr : node->report(next.service);
+    if (report != nullptr && report->*inherits) ids.push_back(part.id);
+  }
+  return ids;
+}
+
 }  // namespace
 
 Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRequest& request,
                                    const FleetNodes& fleet, const Author& author) {
-  const bool keeps_selection = request.keeps_selection || (current != nullptr && current->copies &&
+  const bool keeps_selection = request.keeps_selection || (current != nullptr && !current->package.empty() &&
                                                            request.select.empty() && !request.is_whole);
   Result<NodesInPlan> chosen =
-      keeps_selection ? choose_same(current, request.service, fleet) : choose(request, fleet);
+      keeps_selection ? choose_same(current, request.service, fleet) : choose(current, request, fleet);
   if (!chosen) return fail(chosen.error());
   // Without a deployment there are no other nodes to leave alone, so the canary is an ordinary one.
   const bool is_canary = request.is_canary && current != nullptr && !current->package.empty();
@@ -273,7 +295,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
       std::erase(next.replace_on, node->id);
       if (request.replace) next.replace_on.push_back(node->id);
     }
-  } else if (!next.copies && current != nullptr && request.keeps_selection) {
+  } else if (!next.copies && current != nullptr && keeps_selection) {
     next.select = current->select;
     next.by_labels = current->by_labels;
   } else if (!next.copies) {
@@ -297,7 +319,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .is_canary = is_canary,
                   .batch = request.batch};
   next.rollout.renews_account = !only_changes_placement(current, request);
-  if (request.is_whole) skip_disabled_copies(next, fleet);
+  skip_disabled_copies(next, fleet);
   if (current != nullptr && !is_canary) next.rollout.removes = nodes_losing_service(*current, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());
@@ -308,20 +330,6 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   remember_file(request, next);
   forget_unused_programs(next);
   return next;
-}
-
-std::optional<std::vector<std::string>> widening(const Deployment* current, const DeploymentRequest& request,
-                                                 const Deployment& next, const FleetNodes& fleet) {
-  if (current == nullptr || current->package.empty() || request.keeps_selection || !request.select.empty())
-    return std::nullopt;
-  std::vector<std::string> added;
-  for (const FleetNode& node : fleet)
-    if (node.is_expected() && next.candidates().matches(node.row) && !current->candidates().matches(node.row))
-      added.push_back(node.id);
-  const bool was_everywhere = current->candidates().empty() ||
-                              selector_value(current->candidates()) == selector_value({.nodes = {"*"}});
-  if (added.empty() && (was_everywhere || !next.candidates().empty())) return std::nullopt;
-  return added;
 }
 
 /// The entry stays in the table: nodes that are off now learn from it that the service must go.
@@ -367,14 +375,8 @@ std::optional<std::string> returned_account_warning(const Deployment& next, cons
                      next.service, short_hash(next.rollout.package), names_text(returning));
 }
 
-std::optional<std::string> new_account_warning(const Deployment& next, const FleetNodes& fleet) {
-  if (!next.rollout.renews_account || next.rollout.is_rolling_back) return std::nullopt;
-  std::vector<std::string> sharing;
-  for (const RolloutNode& part : next.rollout.nodes) {
-    const FleetNode* const node = find_node(fleet, part.id);
-    const ServiceReport* const report = node == nullptr ? nullptr : node->report(next.service);
-    if (report != nullptr && report->inherits_account) sharing.push_back(part.id);
-  }
+std::optional<std::string> new_account_note(const Deployment& next, const FleetNodes& fleet) {
+  const std::vector<std::string> sharing = renewed_nodes(next, fleet, &ServiceReport::inherits_account);
   if (sharing.empty()) return std::nullopt;
   return fmt::format(
       "{} has shared the node's account on {} since before the upgrade; it now restarts under its own "
@@ -383,14 +385,13 @@ std::optional<std::string> new_account_warning(const Deployment& next, const Fle
       next.service, names_text(sharing));
 }
 
-std::optional<std::string> other_file_warning(const Deployment* current, const Deployment& next) {
-  const auto file = next.files.find(next.rollout.package);
-  if (current == nullptr || current->package.empty() || file == next.files.end() ||
-      file->second == current->file())
-    return std::nullopt;
-  return fmt::format("{}: {} replaces the settings from {}; to deploy it as another service, use --name",
-                     next.service, file->second,
-                     current->file().empty() ? std::string(service_toml_name) : current->file());
+std::optional<std::string> new_types_note(const Deployment& next, const FleetNodes& fleet) {
+  const std::vector<std::string> untyped = renewed_nodes(next, fleet, &ServiceReport::inherits_types);
+  if (untyped.empty()) return std::nullopt;
+  return fmt::format(
+      "{} has received its variables as text on {} since before the upgrade; they now take the types of "
+      "their [config] values",
+      next.service, names_text(untyped));
 }
 
 Error no_deployment(const std::string& service) {

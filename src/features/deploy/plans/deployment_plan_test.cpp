@@ -7,11 +7,13 @@
 #include <gtest/gtest.h>
 
 #include "deploy/plans/deployment_rights.hpp"
+#include "deploy/plans/deployment_risks.hpp"
 #include "deploy/plans/rollback_plan.hpp"
 #include "deploy/plans/update_gap.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/rollouts/trial_watch.hpp"
 #include "deploy/routes/deployment_page.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -49,7 +51,18 @@ struct PlannedCluster {
     return plan_rollback(*current, fleet, {"ann", "today"}, request);
   }
   [[nodiscard]] std::string gap(const Result<Deployment>& planned) const {
-    return gap_warning(current ? &*current : nullptr, planned.value(), fleet).value_or("");
+    return update_gap(current ? &*current : nullptr, planned.value(), fleet).value_or(UpdateGap()).text;
+  }
+  /// "removal:web"
+  [[nodiscard]] std::string risks(const Result<Deployment>& planned) const {
+    Acceptance needed;
+    for (const Risk& risk : deployment_risks(current ? &*current : nullptr,
+                                             {.package = planned.value().rollout.package}, *planned, fleet))
+      needed.add(risk.kind, risk.subject);
+    return needed.text();
+  }
+  [[nodiscard]] std::vector<std::string> unmet() const {
+    return deployment_page(current.value(), fleet).unmet;
   }
   void switch_all(bool is_off) {
     for (FleetNode& node : fleet) set_off(node, is_off);
@@ -153,21 +166,20 @@ TEST(DeploymentPlan, remembers_machines_that_were_chosen_by_their_own_tags) {
   }
 }
 
-TEST(DeploymentPlan, a_whole_request_skips_disabled_copies_if_another_one_can_try_the_version) {
+TEST(DeploymentPlan, skips_disabled_copies_if_another_one_can_try_the_version) {
   PlannedCluster cluster("ab");
   cluster.run(cluster.plan('1', "ab"));
-  const auto skipped = [&cluster](bool is_whole) {
-    const Deployment planned = cluster.plan('2', "ab", Value{{"whole", is_whole}}).value();
+  const auto skipped = [&cluster] {
+    const Deployment planned = cluster.plan('2', "ab").value();
     std::string ids;
     for (const RolloutNode& node : planned.rollout.nodes)
       if (node.outcome == RolloutNode::Outcome::skipped) ids += node.id;
     return ids;
   };
   cluster.fleet[0].reports["web"].stated_readiness = Readiness::disabled;
-  EXPECT_EQ(skipped(true), "a");
-  EXPECT_EQ(skipped(false), "");
+  EXPECT_EQ(skipped(), "a");
   PlannedCluster::set_off(cluster.fleet[1], true);
-  EXPECT_EQ(skipped(true), "b");
+  EXPECT_EQ(skipped(), "b");
 }
 
 TEST(DeploymentPlan, nodes_that_would_refuse_the_settings_are_named) {
@@ -195,14 +207,103 @@ TEST(DeploymentPlan, the_same_nodes_are_kept_even_if_one_of_them_was_removed) {
   EXPECT_EQ(cluster.plan('3', "", same).error().code(), Errc::node_not_found);
 }
 
-TEST(DeploymentPlan, dropping_a_selection_of_all_present_nodes_widens_it_to_later_ones) {
-  const PlannedCluster cluster("ab");
-  const Deployment named = cluster.plan('1', "ab").value(), all = cluster.plan('1', "*").value();
-  Deployment next = cluster.plan('2', "").value();
-  EXPECT_THAT(widening(&named, {}, next, cluster.fleet), testing::Optional(testing::IsEmpty()));
-  EXPECT_FALSE(widening(&all, {}, next, cluster.fleet));
-  pin_to_planned_nodes(next);
-  EXPECT_FALSE(widening(&named, {}, next, cluster.fleet));
+TEST(DeploymentPlan, an_update_without_selectors_keeps_its_machines_unless_it_is_whole) {
+  PlannedCluster cluster("abc");
+  cluster.run(cluster.plan('1', "b"));
+  EXPECT_EQ(cluster.run(cluster.plan('2', "")), "-2-");
+  EXPECT_EQ(cluster.run(cluster.plan('3', "", Value{{"whole", true}})), "333");
+}
+
+TEST(DeploymentRisks, selectors_that_drop_a_machine_are_one_but_copies_and_ended_canaries_are_not) {
+  PlannedCluster cluster("abcd");
+  for (FleetNode& node : cluster.fleet) node.row.metadata.protocol_level = protocol_level;
+  EXPECT_EQ(cluster.risks(cluster.plan('1', "ab")), "");
+  cluster.run(cluster.plan('1', "ab"));
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "a")), "removal:web");
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "c", Value{{"copies", 1}})), "removal:web");
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "abc")), "");
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "ab", Value{{"copies", 1}})), "");
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "", Value{{"copies", 1}})), "");
+  EXPECT_EQ(cluster.risks(cluster.canary('2', "d")), "");
+  cluster.run(cluster.canary('2', "d"));
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "ab")), "");
+}
+
+TEST(DeploymentRisks, another_settings_file_is_one) {
+  PlannedCluster cluster("a");
+  const Value worker{{"file", "worker.toml"}};
+  cluster.run(cluster.plan('1', ""));
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "", worker)), "removal:web");
+  cluster.run(cluster.plan('2', "", worker));
+  EXPECT_EQ(cluster.risks(cluster.plan('3', "", worker)), "");
+  EXPECT_EQ(cluster.risks(cluster.plan('3', "", Value{{"file", "service.toml"}})), "removal:web");
+  EXPECT_EQ(cluster.risks(cluster.plan('3', "", Value{{"whole", true}})), "removal:web");
+}
+
+TEST(UnmetRequests, a_machine_that_is_off_counts_unless_it_is_roaming_or_was_given_up_before) {
+  PlannedCluster cluster("ab");
+  cluster.run(cluster.plan('1', "ab"));
+  EXPECT_THAT(cluster.unmet(), ElementsAre());
+  PlannedCluster::set_off(cluster.fleet[1], true);
+  cluster.run(cluster.plan('2', ""));
+  EXPECT_THAT(cluster.unmet(),
+              ElementsAre("web on b: the machine is off; the change is pending until it returns"));
+  cluster.fleet[1].row.is_roaming = true;
+  EXPECT_THAT(cluster.unmet(), ElementsAre());
+  cluster.fleet[1].row.is_roaming = false;
+  cluster.run(cluster.plan('3', "a"));
+  EXPECT_THAT(cluster.unmet(), ElementsAre(testing::HasSubstr("the removal is pending")));
+  cluster.run(cluster.plan('4', ""));
+  EXPECT_THAT(cluster.unmet(), ElementsAre());
+  cluster.run(plan_removal(cluster.current.value(), cluster.fleet, {}));
+  EXPECT_THAT(cluster.unmet(), ElementsAre(testing::HasSubstr("the removal is pending")));
+}
+
+TEST(UnmetRequests, a_version_that_runs_nowhere_counts_even_if_its_machines_are_roaming) {
+  PlannedCluster cluster("a");
+  cluster.fleet[0].row.is_roaming = true;
+  cluster.switch_all(true);
+  cluster.run(cluster.plan('1', "a"));
+  EXPECT_THAT(cluster.unmet(), ElementsAre("web 1111111 runs on no node"));
+}
+
+TEST(UnmetRequests, a_copy_that_is_disabled_or_unhealthy_counts) {
+  PlannedCluster cluster("ab");
+  cluster.run(cluster.plan('1', ""));
+  for (const Readiness readiness : {Readiness::disabled, Readiness::unhealthy}) {
+    cluster.fleet[1].reports["web"].stated_readiness = readiness;
+    EXPECT_THAT(cluster.unmet(), ElementsAre(testing::StartsWith("web on b: not ready: ")));
+  }
+}
+
+TEST(UnmetRequests, a_failed_rollout_counts_and_one_that_the_user_has_undone_does_not) {
+  PlannedCluster cluster("ab");
+  cluster.run(cluster.plan('1', ""));
+  cluster.run(cluster.plan('f', ""));
+  EXPECT_THAT(cluster.unmet(), ElementsAre(testing::StartsWith("the rollout of web fffffff has failed")));
+  cluster.run(cluster.plan('f', "", Value{{"rollback", false}}));
+  EXPECT_EQ(cluster.run(cluster.rollback()), "11");
+  EXPECT_THAT(cluster.unmet(), ElementsAre());
+}
+
+TEST(RollbackPlan, goes_no_further_after_a_rollback_unless_it_names_the_version) {
+  PlannedCluster cluster("ab");
+  for (const char version : {'1', '2', '3'}) cluster.run(cluster.plan(version, ""));
+  const auto is_refused = [&cluster] {
+    const Result<Deployment> planned = cluster.rollback();
+    return !planned && planned.error().detail()["reason"] == Value("rolled_back") &&
+           !can_roll_back(cluster.current.value());
+  };
+  EXPECT_EQ(cluster.run(cluster.plan('f', "")), "33");
+  EXPECT_TRUE(is_refused());
+  EXPECT_EQ(cluster.run(cluster.canary('4', "a")), "43");
+  EXPECT_EQ(cluster.run(cluster.rollback()), "33");
+  EXPECT_TRUE(is_refused());
+  cluster.current = cluster.rollback({.to = std::string(7, '2')}).value();
+  EXPECT_TRUE(is_refused()) << "while it is running";
+  EXPECT_EQ(cluster.run(Deployment(cluster.current.value())), "22");
+  EXPECT_TRUE(is_refused());
+  EXPECT_EQ(cluster.run(cluster.rollback({.to = std::string(7, '1')})), "11");
 }
 
 TEST(DeploymentPlan, machines_that_get_the_labels_later_are_named_as_long_as_the_selection_lasts) {
@@ -248,7 +349,7 @@ TEST(DeploymentPlan, a_rule_must_cover_the_nodes_that_get_or_lose_the_service) {
   EXPECT_THAT(affected(cluster.plan('2', "c")), ElementsAre("a", "b", "c"));
   EXPECT_THAT(affected(cluster.canary('2', "a")), ElementsAre("a"));
   EXPECT_THAT(affected(plan_removal(current, cluster.fleet, {})), ElementsAre("a", "b"));
-  Deployment everywhere = cluster.plan('2', "").value();
+  Deployment everywhere = cluster.plan('2', "*").value();
   pin_to_planned_nodes(everywhere);
   EXPECT_FALSE(everywhere.select.matches({.id = "joins-later"}));
   const auto only = [](std::string service) {
@@ -265,9 +366,10 @@ TEST(DeploymentPlan, a_canary_leaves_the_others_alone_and_is_not_a_version_to_re
   EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21-");
   EXPECT_EQ(cluster.run(cluster.canary('3', "c")), "213");
   EXPECT_EQ(cluster.run(cluster.canary('f', "ab")), "213");
-  EXPECT_EQ(cluster.run(cluster.rollback()), "11-");
+  EXPECT_FALSE(cluster.rollback());
+  EXPECT_EQ(cluster.run(cluster.rollback({.to = std::string(7, '1')})), "11-");
   EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21-");
-  EXPECT_EQ(cluster.run(cluster.plan('2', "")), "222");
+  EXPECT_EQ(cluster.run(cluster.plan('2', "*")), "222");
   EXPECT_EQ(cluster.run(cluster.rollback()), "11-");
 }
 
@@ -435,6 +537,22 @@ TEST(UpdateGap, is_named_only_when_a_running_copy_of_a_service_that_stops_first_
   EXPECT_EQ(cluster.gap(cluster.plan('1', "", stop_first)), "");
   EXPECT_EQ(cluster.gap(cluster.plan('2', "")), "");
   EXPECT_THAT(cluster.gap(cluster.plan('2', "", stop_first)), testing::HasSubstr("its only copy"));
+}
+
+TEST(UpdateGap, is_a_risk_only_if_the_service_has_several_copies) {
+  PlannedCluster cluster("ab");
+  const Value at_once = Value(stop_first).set("batch", "100%");
+  cluster.run(cluster.plan('1', "a", stop_first));
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "", stop_first)), "");
+  cluster.run(cluster.plan('1', "ab", stop_first));
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "", stop_first)), "");
+  EXPECT_EQ(cluster.risks(cluster.plan('1', "", at_once)), "");
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "", at_once)), "outage:web");
+  cluster.fleet[0].folder = cluster.fleet[1].folder = "shared";
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "", stop_first)), "");
+  cluster.fleet[1].folder = "own";
+  PlannedCluster::set_off(cluster.fleet[1], true);
+  EXPECT_EQ(cluster.risks(cluster.plan('2', "", stop_first)), "outage:web");
 }
 
 /// Version 1 runs on a and b, which are off.

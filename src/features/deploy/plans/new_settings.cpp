@@ -17,6 +17,9 @@
 namespace p2p {
 namespace {
 
+/// This is no key. A node of an earlier release would pass such a variable as text.
+constexpr std::string_view implied_var_type_setting = "vars with the type of their config";
+
 /// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key, and * is any key.
 constexpr std::pair<std::string_view, int> new_setting_keys[] = {
     {"interchangeable", health_level},
@@ -37,6 +40,7 @@ constexpr std::pair<std::string_view, int> new_setting_keys[] = {
     {"stateful", stateful_level},
     {"limits.threads", safe_defaults_level},
     {"limits.stream_threads", safe_defaults_level},
+    {implied_var_type_setting, safe_defaults_level},
     {"start=debug", late_calls_level}};
 
 bool has_setting(const TomlNode& table, std::string_view key) {
@@ -58,6 +62,23 @@ std::string packaged_service_toml(const ArchiveFile& archive) {
   return read_package_file(archive, std::string(service_toml_name), service_toml_limit).value_or("");
 }
 
+Result<void> check_service_toml(std::string_view text, const std::string& service, const std::string& file) {
+  HostingResult<ServiceSettings> settings = read_service_toml(service, text);
+  if (settings) return {};
+  if (!file.empty()) settings.error().file = service + '/' + file;
+  return fail(Error(Errc::invalid_params, settings.error().text()).with("reason", "invalid_settings"));
+}
+
+Result<void> check_service_toml_size(const ArchiveFile& archive) {
+  const Result<std::string> text =
+      read_package_file(archive, std::string(service_toml_name), service_toml_limit);
+  if (text || text.error().code() != Errc::too_large) return {};
+  return fail(
+      Error(Errc::invalid_params, fmt::format("service.toml: larger than {} KiB, so no node would load it",
+                                              service_toml_limit / 1024))
+          .with("reason", "invalid_settings"));
+}
+
 std::vector<std::string> new_settings_of(std::string_view service_toml) {
   std::vector<std::string> used;
   const Result<TomlNode> settings = read_toml(service_toml);
@@ -69,6 +90,7 @@ std::vector<std::string> new_settings_of(std::string_view service_toml) {
         flag != nullptr && flag->value == Value(true))
       used.emplace_back(setting);
   if (settings && has_setting(*settings, stop_first_setting)) used.emplace_back(stop_first_setting);
+  if (settings && has_implied_var_types(*settings)) used.emplace_back(implied_var_type_setting);
   return used;
 }
 
@@ -80,10 +102,6 @@ std::vector<std::string> new_settings_in(const ArchiveFile& archive) {
 
 std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive) {
   return ProgramFacts::of(packaged_service_toml(archive));
-}
-
-std::vector<std::string> settings_warnings_in(const ArchiveFile& archive) {
-  return untyped_var_warnings_of(packaged_service_toml(archive));
 }
 
 std::vector<std::string> variables_of(std::string_view service_toml) {

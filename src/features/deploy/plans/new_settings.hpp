@@ -25,12 +25,15 @@ inline constexpr std::string_view large_package_setting = "large_package";
 
 /// Empty if the package has none that can be read.
 [[nodiscard]] std::string packaged_service_toml(const ArchiveFile& archive);
-/// Those that the package uses. None if its service.toml cannot be read: every node reports that when it loads the service.
+/// invalid_params if no node would load these settings. The message is that of `lint`. `file`: its name in the user's folder.
+[[nodiscard]] Result<void> check_service_toml(std::string_view text, const std::string& service,
+                                              const std::string& file);
+/// invalid_params if the package's service.toml is too large to be read.
+[[nodiscard]] Result<void> check_service_toml_size(const ArchiveFile& archive);
+/// Those that the package uses. None if its service.toml cannot be read.
 [[nodiscard]] std::vector<std::string> new_settings_in(const ArchiveFile& archive);
 [[nodiscard]] std::vector<std::string> new_settings_of(std::string_view service_toml);
 [[nodiscard]] std::optional<ProgramFacts> program_facts_in(const ArchiveFile& archive);
-/// Warnings about settings that every node accepts, but that probably do not do what was meant.
-[[nodiscard]] std::vector<std::string> settings_warnings_in(const ArchiveFile& archive);
 
 /// The variables that the service reads, sorted.
 [[nodiscard]] std::vector<std::string> variables_of(std::string_view service_toml);

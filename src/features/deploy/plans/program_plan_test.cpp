@@ -87,7 +87,7 @@ TEST_F(DeployedPrograms, a_proxy_that_cannot_load_its_list_keeps_the_copies_whos
   EXPECT_EQ(run(plan('3', "port = 'auto'", 3)), "322 222");
   EXPECT_THAT(web().rollout.error, testing::ContainsRegex("--batch 100%.*nginx refuses"));
   EXPECT_EQ(run(plan('3', "port = 8080", 3)), "322 222");
-  EXPECT_EQ(run(plan_rollback(web(), fleet_, {}).value()), "122");
+  EXPECT_EQ(run(plan_rollback(web(), fleet_, {}, {.to = std::string(7, '1')}).value()), "122");
   EXPECT_EQ(web().rollout.status, RolloutStatus::failed);
 }
 
@@ -111,9 +111,9 @@ TEST_F(DeployedPrograms, an_automatic_rollback_spares_the_copies_that_a_failed_p
 
 TEST_F(DeployedPrograms, a_first_deployment_warns_only_of_the_gap_in_later_updates) {
   const Deployment first = plan('1', "port = 8080", 1);
-  EXPECT_THAT(gap_warning(nullptr, first, fleet_).value(), testing::HasSubstr("each later update"));
+  EXPECT_THAT(update_gap(nullptr, first, fleet_).value().text, testing::HasSubstr("each later update"));
   run(first);
-  EXPECT_THAT(gap_warning(&web(), plan('2', "port = 8080", 1), fleet_).value(),
+  EXPECT_THAT(update_gap(&web(), plan('2', "port = 8080", 1), fleet_).value().text,
               testing::HasSubstr("its old version stops"));
 }
 
@@ -161,7 +161,7 @@ TEST_F(DeployedPrograms, older_nodes_and_those_that_dial_out_neither_get_nor_rep
 TEST_F(DeployedPrograms, the_only_copy_blocks_a_restart_only_if_it_would_end) {
   run(plan('1', "port = 'auto'", 1));
   const auto is_granted = [this](MachineClaim::Kind kind) {
-    const ReservationRequest request{.job = "1", .claims = {{"a", kind}}, .keeps_available = true};
+    const ReservationRequest request{.job = "1", .claims = {{"a", kind}}};
     return Reservations()
                .decide("c", request, survey(), Reservations::Authority::writer, {})
                .at("a")
@@ -187,7 +187,7 @@ TEST_F(DeployedPrograms, an_exclusive_copy_that_was_stopped_for_a_failed_move_is
 TEST_F(DeployedPrograms, stopping_the_last_ready_copy_gets_a_warning_unless_another_can_take_over) {
   run(plan('1', "port = 8080", 2));
   const auto warnings = [this](const char* port = "port = 8080") {
-    return gap_warning(&web(), plan('2', port, 2), fleet_).value_or("");
+    return update_gap(&web(), plan('2', port, 2), fleet_).value_or(UpdateGap()).text;
   };
   const auto warns = testing::HasSubstr("only from a ");
   EXPECT_TRUE(warnings().empty());

@@ -38,6 +38,7 @@ Deployment plan_stop(const Deployment& current, const DeploymentRollback& reques
                      const Author& author) {
   Deployment next = current;
   roll_back(next, "by " + author.by);
+  next.rollout.is_undone_by_user = true;
   if (request.batch) regroup_return(next, *request.batch, fleet);
   if (request.max_failures)
     next.rollout.max_failures = request.max_failures->limit(next.rollout.nodes.size());
@@ -52,6 +53,36 @@ Deployment plan_stop(const Deployment& current, const DeploymentRollback& reques
 
 bool is_unfinished_rollout(const Deployment& current) {
   return current.is_rolling() || current.rollout.status == RolloutStatus::failed;
+}
+
+/// Whether the last change was a rollback that is running or complete. Repeating it must not undo a version that nobody has
+/// rejected:
+///
+///  1. Version 3 fails, and the nodes return to version 2 by themselves.
+///  2. The pipeline sees the failure, and runs `deploy rollback`. That would bring version 1.
+///
+/// One that has stopped halfway, or has left working copies as canaries, can be continued or undone.
+bool has_just_rolled_back(const Deployment& current) {
+  const Rollout& rollout = current.rollout;
+  if (rollout.status == RolloutStatus::rolled_back)
+    return rollout.kept_nodes.empty() || current.canaries.empty();
+  return rollout.is_rolling_back || (rollout.is_rollback && rollout.status != RolloutStatus::failed);
+}
+
+Error repeated_rollback(const Deployment& current) {
+  const std::string& service = current.service;
+  if (current.is_rolling())
+    return Error(Errc::conflict, service + " is already being rolled back")
+        .with("reason", "rolled_back")
+        .with("hint", "follow it with p2p_admin deploy watch " + service);
+  const std::vector<std::string> targets = rollback_targets(current);
+  return Error(Errc::conflict,
+               fmt::format("{} has already been rolled back{}{}; nothing was changed", service,
+                           current.package.empty() ? "" : " to ", short_hash(current.package)))
+      .with("reason", "rolled_back")
+      .with("hint", targets.empty() ? std::string("no earlier version is kept")
+                                    : fmt::format("to go back further: p2p_admin deploy rollback {} --to {}",
+                                                  service, short_hash(targets.front())));
 }
 
 /// The whole hash of the version that begins with `to`.
@@ -118,6 +149,11 @@ std::size_t tolerated_failures(const Deployment& next, const NodesInPlan& chosen
 
 }  // namespace
 
+bool can_roll_back(const Deployment& current) {
+  return !has_just_rolled_back(current) &&
+         (is_unfinished_rollout(current) || !current.canaries.empty() || !current.history.empty());
+}
+
 std::vector<std::string> rollback_targets(const Deployment& current) {
   if (current.rollout.is_rolling_back) return {};
   if (is_unfinished_rollout(current)) {
@@ -130,7 +166,7 @@ std::vector<std::string> rollback_targets(const Deployment& current) {
   return packages;
 }
 
-std::optional<std::string> discarded_versions_warning(const Deployment* current, const Deployment& next) {
+std::optional<std::string> discarded_versions_note(const Deployment* current, const Deployment& next) {
   if (current == nullptr || !next.rollout.is_rollback || next.rollout.is_rolling_back) return std::nullopt;
   const std::vector<std::string> remaining = next.previous();
   const auto is_discarded = [&](const std::string& package) {
@@ -150,8 +186,8 @@ std::optional<std::string> discarded_versions_warning(const Deployment* current,
 
 Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fleet, const Author& author,
                                  const DeploymentRollback& request) {
-  if (current.rollout.is_rolling_back)
-    return fail(Errc::conflict, current.service + " is already being rolled back");
+  if (current.rollout.is_rolling_back || (request.to.empty() && has_just_rolled_back(current)))
+    return fail(repeated_rollback(current));
   const Result<std::string> target =
       request.to.empty() ? Result<std::string>("") : find_rollback_target(current, request.to);
   if (!target) return fail(target.error());

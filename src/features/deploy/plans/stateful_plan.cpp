@@ -269,9 +269,10 @@ Result<void> check_copies_have_data(const Deployment* current, const Deployment&
       return fail(refusal_for_data(
           fmt::format("{} is stateful, and its copy was moved away from {}, whose data is outdated", service,
                       id),
-          fmt::format("leave that machine out, for example with --same-nodes; to let it hold a copy again: "
-                      "p2p_admin service accept-loss {} --node {}",
-                      service, id)));
+          fmt::format(
+              "leave that machine out, for example by omitting the selectors; to let it hold a copy again: "
+              "p2p_admin service accept-loss {} --node {}",
+              service, id)));
   std::vector<std::string> left, empty;
   std::ranges::set_difference(with_data, after, std::back_inserter(left));
   std::ranges::set_difference(after, with_data, std::back_inserter(empty));
@@ -284,10 +285,11 @@ Result<void> check_copies_have_data(const Deployment* current, const Deployment&
       fmt::format("{} is stateful, and its data on {} would stay behind while {} would serve without it",
                   service, names_text(left), names_text(empty)),
       lists_id(before, holder)
-          ? fmt::format("keep its machines with --same-nodes; or move it with `p2p_admin service backup {0} "
-                        "FILE` and "
-                        "`p2p_admin service restore {0} FILE --node {1}`",
-                        service, empty.front())
+          ? fmt::format(
+                "omit the selectors to keep its machines; or move it with `p2p_admin service backup {0} "
+                "FILE` and "
+                "`p2p_admin service restore {0} FILE --node {1}`",
+                service, empty.front())
           : fmt::format("select {1} too, or give up that data: p2p_admin service accept-loss {0} --node {1}",
                         service, holder)));
 }

@@ -13,8 +13,8 @@ namespace p2p {
 namespace {
 
 /// `program` is null for other services. Without an old version, only later updates have the gap.
-std::string one_batch_warning(const Deployment& next, const ProgramFacts* program, bool is_single,
-                              bool has_old_version) {
+std::string one_batch_gap(const Deployment& next, const ProgramFacts* program, bool is_single,
+                          bool has_old_version) {
   if (next.is_exclusive())
     return next.service + " is unavailable during each update, because it is exclusive";
   // Neither another port nor a copy with other data would help.
@@ -66,10 +66,20 @@ bool is_in_one_batch(const Deployment& next, const FleetNodes& fleet) {
   return next.rollout.steps == 1 && next.rollout.nodes.size() >= static_cast<std::size_t>(holders);
 }
 
+/// Nodes that share a services folder are always updated together, so they count as one copy.
+bool has_several_copies(const Deployment& next, const FleetNodes& fleet) {
+  std::set<std::string_view> places;
+  for (const FleetNode& node : fleet)
+    if (node.is_expected() && !node.row.is_roaming &&
+        (next.select.matches(node.row) || next.canaries.contains(node.id)))
+      places.insert(node.folder.empty() ? node.id : node.folder);
+  return places.size() > 1 && !next.is_exclusive();
+}
+
 }  // namespace
 
-std::optional<std::string> gap_warning(const Deployment* current, const Deployment& next,
-                                       const FleetNodes& fleet) {
+std::optional<UpdateGap> update_gap(const Deployment* current, const Deployment& next,
+                                    const FleetNodes& fleet) {
   const Rollout& rollout = next.rollout;
   const std::string& package = rollout.is_rolling_back ? next.package : rollout.package;
   if (package.empty() || !next.stops_first(package)) return std::nullopt;
@@ -82,17 +92,24 @@ std::optional<std::string> gap_warning(const Deployment* current, const Deployme
     const std::string installed = known != nullptr ? known->installed(next.service) : "";
     return !installed.empty() && installed != package;
   };
-  // The first deployment of a program also warns of its later updates, since a setting can avoid their gaps.
+  // The first deployment of a program also tells of its later updates, since a setting can avoid their gaps.
   if (program == nullptr && std::ranges::none_of(rollout.nodes, gets_other_version)) return std::nullopt;
-  if (is_in_one_batch(next, fleet) && (is_single || !is_first))
-    return one_batch_warning(next, program, is_single, !is_first);
+  const auto stops_ready_copy = [&](const RolloutNode& node) {
+    return gets_other_version(node) && find_node(fleet, node.id)->has_ready(next.service);
+  };
   const std::vector<std::string> last = last_ready_copies(next, fleet);
+  const bool is_risk = !last.empty() && has_several_copies(next, fleet) &&
+                       std::ranges::any_of(rollout.nodes, stops_ready_copy);
+  // A smaller batch does not help while the other copies are off.
+  const bool lacks_others = is_risk && rollout.count(RolloutNode::Outcome::open) == 1;
+  if (is_in_one_batch(next, fleet) && (is_single || !is_first) && !lacks_others)
+    return UpdateGap{one_batch_gap(next, program, is_single, !is_first), is_risk};
   if (last.empty()) return std::nullopt;
-  return fmt::format(
-      "{} can serve only from {} at present, where its old version stops before the new one starts; to avoid "
-      "a "
-      "gap, wait until another copy is ready",
-      next.service, names_text(last));
+  return UpdateGap{
+      fmt::format("{} can serve only from {} at present, where its old version stops before the new one "
+                  "starts; to avoid a gap, wait until another copy is ready",
+                  next.service, names_text(last)),
+      is_risk};
 }
 
 }  // namespace p2p

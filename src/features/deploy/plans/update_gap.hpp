@@ -11,8 +11,14 @@
 
 namespace p2p {
 
-/// The warning for the plan, if there is such a gap. `current` may be null.
-[[nodiscard]] std::optional<std::string> gap_warning(const Deployment* current, const Deployment& next,
-                                                     const FleetNodes& fleet);
+struct UpdateGap {
+  std::string text;
+  /// The service has several copies, so smaller batches or another ready copy would keep it available.
+  bool is_risk = false;
+};
+
+/// `current` may be null.
+[[nodiscard]] std::optional<UpdateGap> update_gap(const Deployment* current, const Deployment& next,
+                                                  const FleetNodes& fleet);
 
 }  // namespace p2p

@@ -29,7 +29,15 @@ class DeploymentStream final : public FollowedStream {
   void look() {
     timer_ = 0;
     reader_.read(service_, [this, alive = alive_](const Result<DeploymentPage>& read) {
-      if (*alive) take(read);
+      if (*alive) confirm(read);
+    });
+  }
+  /// The last document is the client's verdict, and this node's reports may be older than the end of the rollout.
+  void confirm(const Result<DeploymentPage>& read) {
+    if (!read || read->rollout.rollout.status == RolloutStatus::running || read->unmet.empty())
+      return take(read);
+    reader_.read_afresh(service_, [this, alive = alive_](const Result<DeploymentPage>& again) {
+      if (*alive) take(again);
     });
   }
   void take(const Result<DeploymentPage>& read) {

@@ -13,6 +13,7 @@
 #include "deploy/plans/rollback_plan.hpp"
 #include "deploy/releases/release_watch.hpp"
 #include "deploy/rollouts/rollout.hpp"
+#include "deploy/routes/unmet_requests.hpp"
 #include "deploy/table/deployment_definition.hpp"
 
 namespace p2p {
@@ -174,12 +175,6 @@ std::optional<DeployedCopies> copies_page(const Deployment& deployment, const Fl
 
 }  // namespace
 
-bool can_roll_back(const Deployment& deployment) {
-  const bool is_unfinished = deployment.is_rolling() || deployment.rollout.status == RolloutStatus::failed;
-  return !deployment.rollout.is_rolling_back &&
-         (is_unfinished || !deployment.canaries.empty() || !deployment.history.empty());
-}
-
 std::size_t ready_copies(const Deployment& deployment, const FleetNodes& fleet) {
   return static_cast<std::size_t>(std::ranges::count_if(deployment.select.nodes, [&](const std::string& id) {
     const FleetNode* const node = find_node(fleet, id);
@@ -227,27 +222,29 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
   Deployment indexed = deployment;
   indexed.select = indexed_selector(deployment.select);
   const std::vector<std::string> previous = deployment.previous();
-  return {.service = deployment.service,
-          .package = text_or_null(deployment.package),
-          .previous = previous.empty() ? std::nullopt : std::optional(previous.front()),
-          .versions = previous,
-          .select = {deployment.select},
-          .copies = copies_page(deployment, fleet),
-          .labels = deployment.by_labels.labels,
-          .uncovered = uncovered_nodes(indexed, fleet),
-          .canaries = deployment.canaries,
-          .can_roll_back = can_roll_back(deployment),
-          .by = deployment.by,
-          .at = deployment.at,
-          .rollout = {.rollout = deployment.rollout,
-                      .error = text_or_null(deployment.rollout.error),
-                      .stalled = deployment.is_rolling() ? text_or_null(stalled) : std::nullopt},
-          .release = release_page(deployment, fleet),
-          .nodes = node_pages(indexed, fleet),
-          .data_nodes = nodes_with_data(deployment, fleet),
-          .proxy_problems = proxy_problems(deployment, fleet),
-          .definition = deployment_definition(deployment),
-          .digest = deployment.package.empty() ? "" : deployment_digest(&deployment)};
+  DeploymentPage page{.service = deployment.service,
+                      .package = text_or_null(deployment.package),
+                      .previous = previous.empty() ? std::nullopt : std::optional(previous.front()),
+                      .versions = previous,
+                      .select = {deployment.select},
+                      .copies = copies_page(deployment, fleet),
+                      .labels = deployment.by_labels.labels,
+                      .uncovered = uncovered_nodes(indexed, fleet),
+                      .canaries = deployment.canaries,
+                      .can_roll_back = can_roll_back(deployment),
+                      .by = deployment.by,
+                      .at = deployment.at,
+                      .rollout = {.rollout = deployment.rollout,
+                                  .error = text_or_null(deployment.rollout.error),
+                                  .stalled = deployment.is_rolling() ? text_or_null(stalled) : std::nullopt},
+                      .release = release_page(deployment, fleet),
+                      .nodes = node_pages(indexed, fleet),
+                      .data_nodes = nodes_with_data(deployment, fleet),
+                      .proxy_problems = proxy_problems(deployment, fleet),
+                      .definition = deployment_definition(deployment),
+                      .digest = deployment.package.empty() ? "" : deployment_digest(&deployment)};
+  page.unmet = unmet_requests(deployment, page, fleet);
+  return page;
 }
 
 void add_recent_deployments(const Deployment* deployment, DeploymentPage& page) {

@@ -25,8 +25,6 @@ void keep_unsettled_nodes(DeploymentPage& page);
 /// `current` may be null.
 void compare_deployments(const Deployment* current, const Deployment& planned, Differences& differences);
 
-[[nodiscard]] bool can_roll_back(const Deployment& deployment);
-
 /// Why the deployment has fewer copies than it should; empty if it has not.
 [[nodiscard]] std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet);
 

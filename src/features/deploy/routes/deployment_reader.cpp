@@ -4,6 +4,7 @@
 
 #include "deploy/data/data_warnings.hpp"
 #include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/rollback_plan.hpp"
 #include "deploy/plans/stateful_plan.hpp"
 #include "deploy/routes/deployment_page.hpp"
 #include "deploy/table/deployment_definition.hpp"
@@ -64,15 +65,21 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
 }
 
 void DeploymentReader::read(const std::string& service, Done done) {
+  const auto max_age = rollouts_.is_followed_closely(service) ? std::chrono::milliseconds() : page_age;
   ControlStore& store = node_.leadership.store();
   if (table_.snapshot().find(service) != nullptr || !store.has_majority())
-    return read_known(service, std::move(done));
+    return read_known(service, max_age, std::move(done));
   // Another coordinator may have created it a moment ago.
-  store.catch_up(
-      [this, service, done = std::move(done)](bool) mutable { read_known(service, std::move(done)); });
+  store.catch_up([this, service, max_age, done = std::move(done)](bool) mutable {
+    read_known(service, max_age, std::move(done));
+  });
 }
 
-void DeploymentReader::read_known(const std::string& service, Done done) {
+void DeploymentReader::read_afresh(const std::string& service, Done done) {
+  read_known(service, {}, std::move(done));
+}
+
+void DeploymentReader::read_known(const std::string& service, std::chrono::milliseconds max_age, Done done) {
   table_.refresh();
   auto respond = [this, service, done = std::move(done)]() mutable {
     if (auto readable = table_.snapshot().check_readable(service); !readable)
@@ -84,7 +91,6 @@ void DeploymentReader::read_known(const std::string& service, Done done) {
     done(std::move(page));
   };
   if (table_.snapshot().find(service) == nullptr) return respond();
-  const auto max_age = rollouts_.is_followed_closely(service) ? std::chrono::milliseconds() : page_age;
   fleet_.refresh(fleet_.nodes_to_ask(), max_age, std::move(respond));
 }
 

@@ -25,13 +25,15 @@ class DeploymentReader {
 
   void list(bool is_brief, std::move_only_function<void(DeploymentList)> done);
   void read(const std::string& service, Done done);
+  /// Asks every node again, however recent its report is.
+  void read_afresh(const std::string& service, Done done);
   /// By service, what `status` needs to know to suggest commands. It asks no node; `nodes` are the known ones.
   [[nodiscard]] Value outlines(const NodeRows& nodes) const;
   /// How often to read the deployment for a client that follows its rollout.
   [[nodiscard]] std::chrono::milliseconds follow_interval(std::string_view service) const;
 
  private:
-  void read_known(const std::string& service, Done done);
+  void read_known(const std::string& service, std::chrono::milliseconds max_age, Done done);
 
   DeployContext& node_;
   DeploymentStore& table_;

@@ -39,7 +39,8 @@ constexpr std::array deployment_request_fields{
             &is_package_hash,
             "the hash of a package uploaded with PUT /packages/{hash} (64 lowercase hexadecimal digits)")
         .schema(R"({"type": "string", "pattern": "^[0-9a-f]{64}$"})"),
-    field<&DeploymentRequest::select>("select", "Default: all nodes"),
+    field<&DeploymentRequest::select>("select",
+                                      "Default: as in the current deployment, and at first all nodes"),
     field<&DeploymentRequest::batch>("batch", "Nodes per batch: `10` or `\"25%\"` (the default)"),
     field<&DeploymentRequest::max_failures>("max_failures",
                                             "Stop when more than this many nodes have failed"),
@@ -58,9 +59,9 @@ constexpr std::array deployment_request_fields{
                                        "A summary of `[program]`, for a dry run before the upload. Otherwise "
                                        "the node reads it from the package")
         .omit_empty(),
-    field<&DeploymentRequest::service_toml>(
-        "service_toml",
-        "The text of the package's `service.toml`, from which the node derives `settings` and `program`")
+    field<&DeploymentRequest::service_toml>("service_toml",
+                                            "The text of the package's `service.toml`. The node checks it, "
+                                            "and derives `settings` and `program` from it")
         .length(0, service_toml_limit)
         .secret(),
     field<&DeploymentRequest::file>(
@@ -94,7 +95,7 @@ constexpr std::array deployment_request_fields{
         .flag("--failover")
         .expected("10 to 40 seconds"),
     field<&DeploymentRequest::keeps_selection>(
-        "same_nodes", "Keep the selection of the current deployment; not with `select` or `canary`"),
+        "same_nodes", "Fail unless there is a selection to keep; not with `select` or `canary`"),
     field<&DeploymentRequest::is_whole>(
         "whole",
         "Keep nothing of the current deployment, so that omitted members have their defaults. `select` may "
@@ -118,6 +119,8 @@ constexpr std::array deployment_request_fields{
         .omit_empty(),
     field<&DeploymentRequest::is_commit_dirty>("commit_is_dirty", "The folder has uncommitted changes")
         .omit_empty(),
+    field<&DeploymentRequest::accept>("accept", "The risks that the request accepts, such as `removal:shop`")
+        .omit_empty(),
     field<&DeploymentRequest::is_dry_run>("dry_run",
                                           "Return the deployment that would result, and change nothing")};
 constinit const DocumentType DeploymentRequest::document = document_type<DeploymentRequest>(
@@ -140,9 +143,10 @@ constexpr std::array deployment_rollback_fields{
                                              "Stop when more than this many nodes have failed; default 0. "
                                              "With it, a rollback that has stopped is resumed")
         .omit_empty(),
-    field<&DeploymentRollback::to>("to",
-                                   "The kept version to return to: its package, or at least the first 7 "
-                                   "digits. Default: the previous deployment")
+    field<&DeploymentRollback::to>(
+        "to",
+        "The kept version to return to: its package, or at least the first 7 "
+        "digits. Default: the previous deployment. It is required after a rollback")
         .matching(&is_start_of_package_hash,
                   "a version as `deploy ls NAME` prints it: 7 to 64 lowercase hexadecimal digits")
         .flag("--to")

@@ -7,6 +7,7 @@
 #include "bridge/node_selector.hpp"
 #include "deploy/plans/program_facts.hpp"
 #include "model/batch.hpp"
+#include "model/risk.hpp"
 
 namespace p2p {
 
@@ -44,6 +45,7 @@ struct DeploymentRequest {
   std::vector<std::string> where{};  ///< the conditions from which `select.among` was made
   std::string commit{};
   bool is_commit_dirty = false;
+  Acceptance accept{};
 
   [[nodiscard]] Result<void> validate() const;
   [[nodiscard]] std::string audit_object() const { return service + '@' + package; }

@@ -97,7 +97,7 @@ constexpr std::array deployment_page_fields{
     field<&DeploymentPage::uncovered>(
         "uncovered", "Machines that match those labels now, but are not part of the deployment"),
     field<&DeploymentPage::canaries>("canaries", "The package of each node that runs a canary"),
-    field<&DeploymentPage::can_roll_back>("can_roll_back"),
+    field<&DeploymentPage::can_roll_back>("can_roll_back", "Whether a rollback without `to` is possible"),
     field<&DeploymentPage::by>("by"),
     field<&DeploymentPage::at>("at"),
     field<&DeploymentPage::rollout>("rollout"),
@@ -113,6 +113,10 @@ constexpr std::array deployment_page_fields{
         "proxy_problems",
         "For a program with a port: each node whose proxies may lack its current endpoints, with the cause")
         .omit_empty(),
+    field<&DeploymentPage::unmet>(
+        "unmet",
+        "What has not happened of the last request, one sentence for each cause. The request has succeeded "
+        "if its rollout has ended and this list is empty"),
     field<&DeploymentPage::definition>("definition",
                                        "What was asked for, as the members of a request that do not have "
                                        "their defaults. Absent if the service should not run on any node")
@@ -134,13 +138,11 @@ constexpr std::array deployment_page_fields{
     field<&DeploymentPage::is_dry_run>("dry_run", "Only in the response to a dry run").omit_empty(),
     field<&DeploymentPage::warnings>("warnings", "Only in the response to a change or a dry run")
         .omit_empty(),
+    field<&DeploymentPage::notes>("notes", "With `warnings`: expected effects of the change").omit_empty(),
     field<&DeploymentPage::missing_vars>(
         "missing_vars", "With `warnings`: the variables that the service reads, and lacks on selected nodes")
         .omit_empty(),
     field<&DeploymentPage::rules>("rules", "The ids of the rules that allowed it").omit_empty(),
-    field<&DeploymentPage::widens_to>(
-        "widens_to", "Only if a request without `select` widens the deployment: the nodes that it adds")
-        .omit_empty(),
     embedded<&DeploymentPage::facts>()};
 constinit const DocumentType DeploymentPage::document =
     document_type<DeploymentPage>(deployment_page_fields, {.response_name = "Deployment"});

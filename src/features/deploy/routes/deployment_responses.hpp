@@ -66,14 +66,15 @@ struct DeploymentPage {
   std::vector<DeployedNode> nodes{};
   std::vector<std::string> data_nodes{};
   std::vector<std::string> proxy_problems{};
+  std::vector<std::string> unmet{};  ///< see unmet_requests.hpp
   Value definition{};
   std::string digest{};
   std::optional<std::vector<RecentDeployment>> recent{};  ///< not in a list
   bool is_recent_cut = false;
   // Only in the response to a change.
   bool is_dry_run = false;
-  std::optional<std::vector<std::string>> warnings{}, widens_to{};
-  std::vector<std::string> rules{};
+  std::optional<std::vector<std::string>> warnings{};
+  std::vector<std::string> notes{}, rules{};
   std::vector<MissingVariable> missing_vars{};
   Preview preview{};          ///< of a dry run; the route adds it
   FactRemarks facts{};        ///< for the schema; the HTTP layer adds them

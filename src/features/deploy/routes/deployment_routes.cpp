@@ -1,4 +1,5 @@
 // The routes /deployments, which respond to a change when its audit record is on disk.
+#include "bridge/selector_checks.hpp"
 #include "deploy/changes/deployment_changes.hpp"
 #include "deploy/deploy.hpp"
 #include "deploy/routes/deployment_follow.hpp"
@@ -119,15 +120,22 @@ void remove_deployment(DeploymentChanges& changes, const RouteChange<NoBody, Dep
                  record_as_started(change));
 }
 
+/// The `apply` of release 1.5.0 sends an empty `select` for an entry without one.
+Result<void> check_deployment_selectors(const Value& body) {
+  if (body["whole"] == Value(true) && body["select"] == Value::object()) return {};
+  return check_select_member(body);
+}
+
 /// Resolves `select.where`, and passes its conditions on as `select_where`. Unlike in other routes, an empty body is invalid JSON.
 Route selecting_by_facts(Route route) {
   route.handler = [handler = with_where(std::move(route.handler))](ApiContext& api, const Request& request,
                                                                    HttpExchange& exchange) {
     if (request.http.body.empty()) return respond_error(api, request, exchange, json::parse("").error());
-    Result<Value> body = request.http.body.contains(R"("where")")
-                             ? json::parse(request.http.body, api.settings.json, 1)
-                             : Result<Value>(Value());
-    if (!body) return handler(api, request, exchange);
+    Result<Value> body = json::parse(request.http.body, api.settings.json, 1);
+    if (!body || !body->is_object()) return handler(api, request, exchange);
+    if (auto checked = check_deployment_selectors(*body); !checked)
+      return respond_error(api, request, exchange, checked.error());
+    if (std::as_const(*body)["select"]["where"].is_null()) return handler(api, request, exchange);
     const auto where = read_selector_values("where", std::as_const(*body)["select"]["where"]);
     if (!where) return handler(api, request, exchange);
     const std::string text = json::dump(body->set("select_where", Array(where->begin(), where->end())));
@@ -154,6 +162,7 @@ void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, Deplo
                    .summary = "Deploy a service to many nodes in batches",
                    .description = "First upload the service's package (a tar archive of its folder) "
                                   "with `PUT /packages/{hash}`. "
+                                  "Without `select`, a deployed service keeps its nodes. "
                                   "Nodes that are off or join later also receive the service.",
                    .example = R"({"service": "web_check",
                      "package": "7f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c07f3a91c0",
@@ -172,7 +181,7 @@ void add_deployment_routes(ClusterContext& node, DeploymentReader& reader, Deplo
                    .description = "If a rollout is unfinished, it is undone. Otherwise, if there are canary "
                                   "deployments, they are undone. Otherwise, the previous version and node "
                                   "selection are restored, or those of the version `to`. "
-                                  "The nodes return in batches. "
+                                  "After a rollback, another one requires `to`. The nodes return in batches. "
                                   "With the body `{\"dry_run\": true}` the response shows what would be "
                                   "rolled back, and nothing is changed.",
                    .parameters = {{"service", "deployed_service"}},

@@ -68,6 +68,7 @@ struct Rollout {
   bool renews_account =
       false;  ///< even unchanged files leave an inherited account; see inherited_accounts.hpp
   std::vector<std::string> kept_nodes{};  ///< they have not returned, because the previous version fails
+  bool is_undone_by_user = false;         ///< `deploy rollback` has undone it before it was done
   UnknownMembers unknown{};
   static const DocumentType document;
 

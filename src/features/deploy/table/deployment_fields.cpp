@@ -112,7 +112,8 @@ constexpr std::array rollout_fields{field<&Rollout::status>("status").required()
                                     field<&Rollout::is_rollback>("is_rollback").omit_empty(),
                                     field<&Rollout::is_on_trial>("on_trial").omit_empty(),
                                     field<&Rollout::renews_account>("renews_account").omit_empty(),
-                                    field<&Rollout::kept_nodes>("kept_nodes").omit_empty()};
+                                    field<&Rollout::kept_nodes>("kept_nodes").omit_empty(),
+                                    field<&Rollout::is_undone_by_user>("undone_by_user").omit_empty()};
 constinit const DocumentType Rollout::document = document_type<Rollout>(rollout_fields);
 
 constexpr std::array copies_fields{field<&Copies::count>("count"),

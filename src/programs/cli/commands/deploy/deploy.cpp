@@ -7,6 +7,7 @@
 
 #include "archive/settings_file.hpp"
 #include "cli/cli_context.hpp"
+#include "cli/command_line/accepting.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/suggestions.hpp"
@@ -67,6 +68,7 @@ DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& 
     cli.terminal.err("warning: " + warning + '\n');
   if (const Value& shortfall = plan["copies"]["shortfall"]; shortfall.is_string())
     cli.terminal.err("warning: " + cell_text(shortfall) + '\n');
+  for (const std::string& note : listed_names(plan["notes"])) cli.terminal.note(note + '\n');
   // The plan of a first deployment already names all that is new.
   const std::string differences = plan["changes"][0]["action"] == Value("add") ? "" : differences_text(plan);
   if (!is_machine_readable(cli.output))
@@ -79,15 +81,19 @@ DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& 
   return lines;
 }
 
-/// Asks on a protected context, and on a terminal when the plan removes something or has another `risk`.
+/// ", removing it from 2 nodes"; empty if the plan removes nothing.
+std::string removal_clause(const Value& plan) {
+  const std::vector<std::string> removed = removed_nodes(plan);
+  return removed.empty() ? "" : ", removing it from " + quantity(removed.size(), "node");
+}
+
+/// Asks on a protected context, and on a terminal if there is an `effect`.
 Result<void> confirm_plan(const Invocation& args, CliContext& cli, const NodeSession& session,
-                          std::string what, const Value& plan, std::string risk = {}) {
-  if (const std::vector<std::string> removed = removed_nodes(plan); !removed.empty())
-    risk += ", removing it from " + quantity(removed.size(), "node");
-  what += risk;
+                          const std::string& command, const std::string& effect) {
   const bool can_ask = cli.terminal.info().in_is_terminal && cli.terminal.info().err_is_terminal;
-  if (risk.empty() || !can_ask || session.is_protected()) return confirm(args, cli, session, what);
-  return confirm_risk(args, cli, session.client(), what);
+  if (effect.empty() || !can_ask || session.is_protected())
+    return confirm(args, cli, session, command + effect);
+  return confirm_risk(args, cli, session.client(), command + effect);
 }
 
 /// The nodes of the current deployment that have the service, except those of `staying`.
@@ -178,18 +184,6 @@ Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const
   return ", making private files readable on " + quantity(older.size(), "node");
 }
 
-/// Warns when the lack of selectors brings the service to more nodes. Returns it as a risk to confirm.
-std::string warn_of_widening(CliContext& cli, const Value& plan) {
-  if (!plan["widens_to"].is_array()) return {};
-  const std::vector<std::string> added = listed_names(plan["widens_to"]);
-  const std::string later = "every node that joins later";
-  cli.terminal.err(fmt::format(
-      "warning: {} is deployed to selected nodes only; without selectors it is also installed on {}\n"
-      "to keep the current selection, add --same-nodes; to select all nodes, add --node '*'\n",
-      cell_text(plan["service"]), added.empty() ? later : counted_nodes(added)));
-  return ", adding it to " + (added.empty() ? later : quantity(added.size(), "node"));
-}
-
 // ---------------------------------------------------------------- deploy
 
 Result<void> add_rollout_options(const Invocation& args, Value& body) {
@@ -251,8 +245,8 @@ Result<std::string> name_to_deploy(const Invocation& args, CliContext& cli,
                     "with a letter");
   if (const std::string link = link_name(args.text("FOLDER"));
       !args.has("name") && !link.empty() && link != service)
-    cli.terminal.err(
-        fmt::format("warning: {} is a symbolic link, so the service gets the name of its target, {}; to "
+    cli.terminal.note(
+        fmt::format("{} is a symbolic link, so the service gets the name of its target, {}; to "
                     "choose the name, use --name\n",
                     cell_text(Value(link)), service));
   return service;
@@ -288,6 +282,14 @@ Result<Value> post_deployment(const Invocation& args, CliContext& cli, P2PClient
 
 Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& client, Value& body) {
   Result<Value> plan = post_deployment(args, cli, client, body, true);
+  // A coordinator of release 1.5.0 knows no risks, and would install a service without selectors on all nodes.
+  if (!plan && body.find("accept") != nullptr &&
+      plan.error().message().starts_with("accept: unknown field")) {
+    std::erase_if(body.make_object(), [](const Member& member) { return member.first == "accept"; });
+    plan = post_deployment(args, cli, client, body, true);
+  }
+  if (plan && std::as_const(*plan)["widens_to"].is_array())
+    plan = post_deployment(args, cli, client, body.set("same_nodes", true), true);
   if (!plan && args.has("file") && plan.error().message().starts_with("file: unknown field"))
     return fail(too_old_for("--file"));
   if (!plan && body.find("stateful") != nullptr &&
@@ -366,15 +368,6 @@ Result<Value> begin_deployment(const Invocation& args, CliContext& cli, NodeSess
   }
 }
 
-/// The plan is made before the upload, so the node has these warnings only for a package that it knows.
-void add_package_warnings(const LocalPackage& package, Value& plan) {
-  std::vector<std::string> all = listed_names(plan["warnings"]);
-  for (const std::string& warning : settings_warnings_in(package.archive))
-    if (std::string shown = cell_text(Value(warning)); std::ranges::count(all, shown) == 0)
-      all.push_back(std::move(shown));
-  if (!all.empty()) plan.set("warnings", Array(all.begin(), all.end()));
-}
-
 Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession& session,
                            const std::filesystem::path& folder, const LocalPackage& package, Value body) {
   P2PClient& client = session.client();
@@ -382,32 +375,33 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   if (auto checked = check_selection(args, cli, session);
       !checked && checked.error().code() != Errc::forbidden)
     return fail(checked.error());
-  Result<Value> plan = fetch_plan(args, cli, client, body);
+  RiskConsent consent(args, cli, client);
+  Acceptance sent;
+  const auto accepting = [&](const Acceptance& accepted) -> Value& {
+    return std::exchange(sent, accepted) == accepted ? body : body.set("accept", accepted.to_value());
+  };
+  Result<Value> plan = consent.send(
+      [&](const Acceptance& accepted) { return fetch_plan(args, cli, client, accepting(accepted)); });
   if (!plan) return fail(plan.error());
-  add_package_warnings(package, *plan);
   show_contents(args, cli, package, *plan);
   DeploymentLines lines = show_plan(args, cli, *plan);
-  if (const std::vector<std::string> off = pending_removals(*plan); !off.empty() && args.has("status"))
-    cli.terminal.err(
-        fmt::format("warning: --status deselects machines that are off, so the service will be removed from "
-                    "{} when they return; to update them instead, omit --status\n",
-                    fmt::join(off, ", ")));
-  else if (!removed_nodes(*plan).empty() && std::as_const(*plan)["copies"].is_null())
-    cli.terminal.note("to update only the selected nodes and leave the others alone, add --canary\n");
-  Result<std::string> risk = warn_of_lost_modes(cli, client, package, *plan);
-  if (!risk) return fail(risk.error());
-  *risk += warn_of_widening(cli, *plan);
+  Result<std::string> effect = warn_of_lost_modes(cli, client, package, *plan);
+  if (!effect) return fail(effect.error());
+  const bool knows_risks = std::as_const(*plan)["unmet"].is_array();
+  if (!knows_risks) *effect += removal_clause(*plan);
   if (args.has("dry-run")) return 0;
   // Before the question and the upload, during which the user may continue to work in the folder.
   if (accepts_commit(*plan)) add_folder_commit(cli, folder, package.left_out, body);
-  if (auto agreed = confirm_plan(args, cli, session, "deploy " + cell_text(body["service"]), *plan, *risk);
-      !agreed)
-    return fail(agreed.error());
+  if (!consent.has_agreed() || session.is_protected())
+    if (auto agreed = confirm_plan(args, cli, session, "deploy " + cell_text(body["service"]), *effect);
+        !agreed)
+      return fail(agreed.error());
   if (auto uploaded = upload_package(cli, client, package); !uploaded) {
     const Error& why = uploaded.error();
     return fail(why.code(), why.message() + "; nothing was deployed", why.detail());
   }
-  const Result<Value> begun = begin_deployment(args, cli, session, body);
+  const Result<Value> begun = consent.send(
+      [&](const Acceptance& accepted) { return begin_deployment(args, cli, session, accepting(accepted)); });
   if (!begun) return fail(begun.error());
   return watch_or_leave(args, cli, session, *begun, std::move(lines));
 }
@@ -453,7 +447,7 @@ Result<int> watch_deployment(const Invocation& args, CliContext& cli, NodeSessio
       return 0;
     }
   }
-  Result<int> end = watch_rollout(args, cli, session, service);
+  Result<int> end = watch_rollout(cli, session, service);
   if (!end) return fail(with_deployment_hint(client, service, end.error()));
   return end;
 }
@@ -474,15 +468,14 @@ Result<void> check_can_be_scaled(const std::string& service, const Value& curren
   return {};
 }
 
-/// Every deployment without --canary ends the canaries. Returns it as a risk to confirm.
-std::string warn_of_ended_canaries(CliContext& cli, const Value& current) {
-  if (!current["canaries"].is_object() || current["canaries"].size() == 0) return {};
+/// Every deployment without --canary ends the canaries.
+void note_ended_canaries(CliContext& cli, const Value& current) {
+  if (!current["canaries"].is_object() || current["canaries"].size() == 0) return;
   std::vector<std::string> nodes;
   for (const Member& canary : current["canaries"].as_object())
     nodes.push_back(cell_text(Value(canary.first)));
-  cli.terminal.err(fmt::format("warning: this ends the canary of {} on {}\n", cell_text(current["service"]),
-                               counted_nodes(nodes)));
-  return ", ending its canary on " + quantity(nodes.size(), "node");
+  cli.terminal.note(
+      fmt::format("this ends the canary of {} on {}\n", cell_text(current["service"]), counted_nodes(nodes)));
 }
 
 Result<int> scale_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -501,11 +494,12 @@ Result<int> scale_deployment(const Invocation& args, CliContext& cli, NodeSessio
   const std::string target = "/deployments?if_match=" + percent_encoded((*current)["digest"].as_string());
   const Result<Value> plan = client.post(target, Value(body).set("dry_run", true));
   if (!plan) return fail(plan.error());
-  const std::string risk = warn_of_ended_canaries(cli, *current);
+  note_ended_canaries(cli, *current);
   DeploymentLines lines = show_plan(args, cli, *plan, same_version_line(*plan));
   if (args.has("dry-run")) return 0;
   const std::string what = fmt::format("deploy scale {} {}", service, cell_text(body["copies"]));
-  if (auto agreed = confirm_plan(args, cli, session, what, *plan, risk); !agreed) return fail(agreed.error());
+  if (auto agreed = confirm_plan(args, cli, session, what, removal_clause(*plan)); !agreed)
+    return fail(agreed.error());
   const Result<Value> begun = client.post(target, body);
   if (!begun) return fail(begun.error());
   return watch_or_leave(args, cli, session, *begun, std::move(lines));
@@ -536,7 +530,8 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
   if (!plan) return fail(with_deployment_hint(client, service, plan.error()));
   DeploymentLines lines = show_plan(args, cli, *plan, same_version_line(*plan));
   if (args.has("dry-run")) return 0;
-  if (auto agreed = confirm_plan(args, cli, session, "deploy rollback " + service, *plan); !agreed)
+  if (auto agreed = confirm_plan(args, cli, session, "deploy rollback " + service, removal_clause(*plan));
+      !agreed)
     return fail(agreed.error());
   const Result<Value> begun = client.post(target, body);
   if (!begun) return fail(with_deployment_hint(client, service, begun.error()));
@@ -556,19 +551,17 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSessi
              {"dry_run", true},
              {"rollout", Value{{"removes", nodes_to_clear(current.value_or(Value()))}}}};
   if (args.has("dry-run") || (current && !args.has("yes") && cli.terminal.info().in_is_terminal)) {
-    // The plan needs no writer, and is all that an earlier release can show.
+    // Without these, the plan is all that an earlier release can show.
     const Result<Value> tried = client.remove(dry_run_target(deployment_path(service)));
     if (tried)
       plan.set("changes", (*tried)["changes"]).set("warnings", (*tried)["warnings"]);
-    else if (tried.error().code() == Errc::unavailable)
-      cli.terminal.err("warning: the removal would fail now: " + cell_text(tried.error().message()) + '\n');
     else if (!is_too_old_for_dry_run(tried.error()))
       return fail(tried.error());
   }
   (void)show_plan(args, cli, plan);
   if (args.has("dry-run")) return 0;
-  if (auto agreed = confirm_plan(args, cli, session, "deploy rm " + service, plan,
-                                 is_skipped ? ", removing it from all nodes" : "");
+  if (auto agreed = confirm_plan(args, cli, session, "deploy rm " + service,
+                                 is_skipped ? ", removing it from all nodes" : removal_clause(plan));
       !agreed)
     return fail(agreed.error());
   const Result<Value> removed = client.remove(deployment_path(service));
@@ -583,11 +576,11 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSessi
     cli.terminal.out(fmt::format("{} is being removed from {}\n{}", service,
                                  quantity((*removed)["nodes"].size(), "node"), pending_line(*removed)));
   }
-  return args.has("require-all") && is_incomplete(*removed) ? exit_partial : 0;
+  return report_unmet(cli, *removed);
 }
 
-constexpr Option require_all_option{.names = "--require-all",
-                                    .purpose = "exit with status 7 if a selected machine is off"};
+/// It names the default.
+constexpr Option require_all_option{.names = "--require-all", .is_hidden = true};
 constexpr Argument deployed_service{
     .name = "NAME", .purpose = "the name of the service", .required = true, .value_kind = ValueKind::service};
 constexpr Option rollout_batch_option{"--batch", "N|N%", "update this many nodes at a time", "25%"};
@@ -649,7 +642,7 @@ Command deploy_command() {
       .purpose = "undo the last deployment of a service",
       .run = &connected<roll_back_deployment, false>,
       .arguments = {deployed_service},
-      .options = {{"--to", "VERSION", "return to this kept version instead of the previous one"},
+      .options = {{"--to", "VERSION", "return to this kept version; required after a rollback"},
                   {"--batch", "N|N%", "roll back this many nodes at a time"},
                   {"--max-failures", "N|N%",
                    "stop when more than N nodes have failed; also resumes a rollback that has stopped", "0"},
@@ -661,7 +654,8 @@ Command deploy_command() {
                    "p2p_admin deploy rollback web_check --to 2b90d14"},
       .description =
           "If the service was deployed to some nodes with --canary, only those canary deployments are "
-          "undone. Otherwise, the previous version and the previous selection of nodes are restored.\n"
+          "undone. Otherwise, the previous version and the previous selection of nodes are restored. After a "
+          "rollback, whether automatic or not, another one requires --to.\n"
           "The batches are as large as those of the last deployment, but at most 25% for a service that "
           "stops before it restarts. Each batch waits for a health check."};
   const Command rm{.name = "rm",
@@ -683,8 +677,7 @@ Command deploy_command() {
           {{"--name", "NAME", "the name of the service; by default, that of the folder"},
            {"--file", "FILE", "use this file of the folder in place of its service.toml"},
            {.names = "--canary", .purpose = "update only the selected nodes and leave the others alone"},
-           {.names = "--same-nodes",
-            .purpose = "keep the selection of nodes that the service is deployed to"},
+           {.names = "--same-nodes", .is_hidden = true},
            {"--copies", "N|all",
             "keep N copies on the selected nodes, or one on every node that matches now or later"},
            {"--replace-after", "DUR",
@@ -704,12 +697,13 @@ Command deploy_command() {
            {.names = "--replace",
             .purpose = "overwrite a manually installed copy of the service (keeps a backup)"},
            {.names = "--watch", .purpose = "show the progress of the rollout until it ends (the default)"},
+           accept_option,
            detach_option,
            plan_only_option,
            require_all_option},
       .option_sets = fleet_change_options,
       .examples = {"p2p_admin deploy services/web_check --role worker --batch 25%",
-                   "p2p_admin deploy services/web_check --same-nodes",
+                   "p2p_admin deploy services/web_check",
                    "p2p_admin deploy shop --name shop_worker --file worker.toml",
                    "p2p_admin deploy services/alerts --copies 1 --label env=prod",
                    "p2p_admin deploy services/billing --copies 1 --failover 10s",
@@ -717,12 +711,13 @@ Command deploy_command() {
                    "p2p_admin deploy rollback web_check"},
       .subcommands = {ls, watch, scale, rollback, rm},
       .description =
-          "Installs the service on the selected nodes in batches, and removes it from all other nodes unless "
-          "you pass --canary. Unless you select nodes, the service is installed on all nodes; if that widens "
-          "an existing deployment, deploy warns, and asks on a terminal. Nodes that are "
-          "off or join later are updated when they connect. Ctrl-C leaves the rollout running.\n"
+          "Installs the service on the selected nodes in batches. Without selectors, a deployed service "
+          "keeps its nodes, and a new one is installed on all nodes. Selectors that take it off a node "
+          "require --accept removal, unless you pass --canary. Nodes that are off or join later are updated "
+          "when they connect. Ctrl-C leaves the rollout running.\n"
           "Later deployments of a service keep its --copies and --failover.\n"
-          "Exits with status 7 if a node failed."};
+          "Exits with status 7 unless all requested copies run the version, for example if a node has failed "
+          "or is off. Roaming machines may be away."};
 }
 
 }  // namespace p2p

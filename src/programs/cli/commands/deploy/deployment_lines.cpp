@@ -268,11 +268,12 @@ std::string rolled_back_text(const Value& deployment) {
                     : (is_one ? "it runs " : "they run ") + short_hash(deployment["package"]) + " again");
   text += not_returned_text(deployment);
   if (const auto kept = listed_names(deployment["rollout"]["kept_nodes"]); !kept.empty())
-    text += fmt::format(
-        "the previous version has failed, so the working copies on {} stay, as canaries; to roll them back "
-        "too: "
-        "p2p_admin deploy rollback {}\n",
-        names_text(kept, all_names), cell_text(deployment["service"]));
+    text += fmt::format("the previous version has failed, so the working copies on {} stay{}\n",
+                        names_text(kept, all_names),
+                        deployment["canaries"].size() == 0
+                            ? ""
+                            : ", as canaries; to roll them back too: p2p_admin deploy rollback " +
+                                  cell_text(deployment["service"]));
   return text;
 }
 
@@ -345,7 +346,6 @@ std::string edits_note(const Value& node) {
 }
 
 std::string copy_warnings(const Value& deployment) {
-  const bool is_done = deployment["rollout"]["status"] == Value("done");
   std::map<std::string, std::vector<std::string>> notes;  // the nodes for each text
   for (const Value& node : nodes_in(deployment)) {
     if (number_at(node, "step") == 0 || is_pending(node) || node["wanted"].is_null()) continue;
@@ -353,9 +353,6 @@ std::string copy_warnings(const Value& deployment) {
     if (node["edits"].is_string()) notes[edits_note(node)].push_back(name);
     for (const char* warning : {"late_traffic", "killed"})
       if (node[warning].is_string()) notes[cell_text(node[warning])].push_back(name);
-    const bool has_passed = is_done && node["rollout_error"].is_null() && !is_left_out(node);
-    if (is_silent_copy(node) || (has_passed && node["unready_reason"].is_string()))
-      notes[unready_note(node)].push_back(name);
   }
   std::string text;
   for (const auto& [note, names] : notes)
@@ -428,15 +425,20 @@ std::vector<std::string> pending_removals(const Value& deployment) {
   });
 }
 
-bool is_incomplete(const Value& deployment) {
-  return deployment["copies"]["shortfall"].is_string() || !pending_nodes(deployment).empty() ||
-         std::ranges::any_of(nodes_in(deployment), &is_left_out) ||
-         std::ranges::any_of(nodes_in(deployment), &is_silent_copy);
+std::vector<std::string> unmet_of(const Value& deployment) {
+  if (deployment["unmet"].is_array()) return listed_names(deployment["unmet"]);
+  // A node of release 1.5.0 gives no verdict.
+  std::vector<std::string> unmet = listed_names(deployment["proxy_problems"]);
+  if (const Value& shortfall = deployment["copies"]["shortfall"]; shortfall.is_string())
+    unmet.push_back(cell_text(shortfall));
+  const auto is_behind = [](const Value& node) { return is_left_out(node) || is_silent_copy(node); };
+  for (const auto& names :
+       {pending_nodes(deployment), nodes_where(deployment, is_behind), not_rolled_back(deployment)})
+    if (!names.empty()) unmet.push_back("the change is incomplete on " + counted_nodes(names));
+  return unmet;
 }
 
-bool has_returned(const Value& deployment) {
-  return deployment["rollout"]["status"] == Value("rolled_back") && not_rolled_back(deployment).empty();
-}
+bool is_incomplete(const Value& deployment) { return !unmet_of(deployment).empty(); }
 
 bool is_rolling(const Value& deployment) { return deployment["rollout"]["status"] == Value("running"); }
 
@@ -497,8 +499,8 @@ std::string DeploymentLines::progress(const Value& deployment) {
                      number_at(rollout, "steps"), step.running, step.total);
 }
 
-int rollout_exit_code(const Value& deployment, bool require_all) {
-  if (require_all && is_incomplete(deployment)) return exit_partial;
+int rollout_exit_code(const Value& deployment) {
+  if (is_incomplete(deployment)) return exit_partial;
   const Value& rollout = deployment["rollout"];
   return rollout["status"] == Value("done") && number_at(rollout, "failed_count") == 0 ? 0 : exit_partial;
 }

@@ -38,12 +38,10 @@ class DeploymentLines {
 };
 
 [[nodiscard]] bool is_rolling(const Value& deployment);
-/// 0 when all of it was done; 7 when it was stopped, rolled back, or does not run on some nodes.
-/// Nodes that are off or were left out count only with `require_all`.
-[[nodiscard]] int rollout_exit_code(const Value& deployment, bool require_all = false);
-/// Whether the rollout was undone on every live node.
-[[nodiscard]] bool has_returned(const Value& deployment);
-/// Whether nodes are off, do not respond or were left out.
+/// 0 when the rollout is done and nothing is unmet, and otherwise 7.
+[[nodiscard]] int rollout_exit_code(const Value& deployment);
+/// What has not happened of the last request, as the node says.
+[[nodiscard]] std::vector<std::string> unmet_of(const Value& deployment);
 [[nodiscard]] bool is_incomplete(const Value& deployment);
 /// Whether the node with this row of the deployment is off.
 [[nodiscard]] bool is_pending(const Value& node);
@@ -51,7 +49,7 @@ class DeploymentLines {
 [[nodiscard]] bool is_running_unready(const Value& node);
 [[nodiscard]] std::string unready_note(const Value& node);
 [[nodiscard]] std::string edits_note(const Value& node);
-/// For the end of a rollout: lines about its copies that are edited, or no longer ready since their batch.
+/// For the end of a rollout: lines about its copies that are edited, or whose old version was stopped too early.
 [[nodiscard]] std::string copy_warnings(const Value& deployment);
 
 /// The texts of a list, safe for a terminal; none if the member is missing.

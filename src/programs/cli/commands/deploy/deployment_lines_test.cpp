@@ -75,13 +75,9 @@ TEST(DeploymentLines, name_the_copies_that_have_changed_since_their_batch) {
                         .set("unready_reason", "the node does not respond"),
                     copy("d", "starting").set("ready", false).set("unready_reason", "it is disabled")}));
   EXPECT_TRUE(DeploymentLines().update(last).ends_with("web_check 7f3a91c runs on 1 node\n"));
-  EXPECT_EQ(copy_warnings(last),
-            "warning: web_check on b: files differ from the deployed version: app.py\n"
-            "warning: web_check on d: not ready: it is disabled\n"
-            "warning: web_check on c: not ready: the node does not respond\n");
+  EXPECT_EQ(copy_warnings(last), "warning: web_check on b: files differ from the deployed version: app.py\n");
   EXPECT_TRUE(deployment_notes(last).contains("on c: not ready: the node does not respond"));
-  EXPECT_EQ(rollout_exit_code(last), 0);
-  EXPECT_EQ(rollout_exit_code(last, true), 7);
+  EXPECT_EQ(rollout_exit_code(last), 7);
 }
 
 TEST(DeploymentLines, do_not_say_that_an_edited_copy_runs_the_previous_version_again) {
@@ -114,12 +110,13 @@ TEST(DeploymentLines, tell_why_it_stopped_and_what_runs_then) {
                                   deployed_node("b", 2, "rolled_back", old_package)}));
   EXPECT_EQ(lines.update(stopped), "rolled back on 2 nodes: they run 2b90d14 again\n");
   EXPECT_EQ(rollout_exit_code(stopped), 7);
+  EXPECT_TRUE(deployment_notes(stopped).starts_with("web_check: the rollout of 7f3a91c was undone: 1 of 2"));
 }
 
 TEST(DeploymentLines, a_rollback_that_has_kept_working_copies_names_them_and_is_no_success) {
   Value ended = deployment("rolled_back", 2, Value::array({deployed_node("a", 1, "running", new_package)}));
   ended.set("rollout", Value(ended["rollout"]).set("kept_nodes", Value::array({"a"})));
-  EXPECT_FALSE(has_returned(ended));
+  EXPECT_TRUE(is_incomplete(ended));
   EXPECT_TRUE(DeploymentLines().update(ended).contains("the working copies on a stay"));
 }
 
@@ -144,8 +141,8 @@ TEST(DeploymentLines, tell_why_a_node_was_left_out) {
   DeploymentLines lines;
   const std::string text = lines.update(last);
   EXPECT_NE(text.find("step 1  0 of 1 running; left out: a\n"), text.npos) << text;
-  EXPECT_EQ(rollout_exit_code(last), 0);
-  EXPECT_EQ(rollout_exit_code(last, true), 7);
+  EXPECT_EQ(rollout_exit_code(last), 7);
+  EXPECT_EQ(rollout_exit_code(Value(last).set("unmet", Value::array())), 0) << "the node decides";
   EXPECT_TRUE(text.ends_with(
       "web_check 7f3a91c runs on 0 nodes\n"
       "pending: b (off; it is updated when it reconnects)\n"

@@ -33,6 +33,15 @@ std::string uncovered_note(const Value& deployment) {
                      fmt::join(listed_names(deployment["labels"]), " --label "));
 }
 
+/// The list's row has the version that runs now, beside the outcome of the one that has failed.
+std::string failed_version_note(const Value& deployment) {
+  const Value& rollout = deployment["rollout"];
+  const bool is_undone = rollout["status"] == Value("rolled_back") || rollout["rolling_back"] == Value(true);
+  if (!is_undone || !rollout["error"].is_string()) return {};
+  return fmt::format("{}: the rollout of {} was undone: {}\n", cell_text(deployment["service"]),
+                     cell_text(short_version(rollout["package"])), first_line(cell_text(rollout["error"])));
+}
+
 }  // namespace
 
 std::string deployment_notes(const Value& deployment) {
@@ -53,9 +62,9 @@ std::string deployment_notes(const Value& deployment) {
       notes[unready_note(node)].push_back(id);
   }
   const std::string service = cell_text(deployment["service"]);
-  std::string text;
+  std::string text = failed_version_note(deployment);
   if (const Value& stalled = deployment["rollout"]["stalled"]; stalled.is_string())
-    text = fmt::format("{}: {}\n", service, cell_text(stalled));
+    text += fmt::format("{}: {}\n", service, cell_text(stalled));
   if (const Value& shortfall = deployment["copies"]["shortfall"]; shortfall.is_string())
     text += fmt::format("{}: {}\n", service, cell_text(shortfall));
   for (const std::string& problem : listed_names(deployment["proxy_problems"])) text += problem + '\n';

@@ -129,15 +129,15 @@ Result<LocalPackage> pack_for_upload(CliContext& cli, const std::filesystem::pat
       });
   if (spooled > 0) show_package_step(cli, {});
   if (!package) return fail(package.error());
-  for (const std::string& path : package->changed_paths)
-    cli.terminal.err(
-        fmt::format("warning: {} was written while it was packed, so the package may have a mix of its old "
-                    "and new content; "
-                    "deploy again when it is complete, or list it in .deployignore\n",
-                    cell_text(Value(path))));
+  if (!package->changed_paths.empty())
+    return fail(Error(Errc::conflict, fmt::format("{}: it was written while it was packed, so the package "
+                                                  "may have a mix of its old and new content",
+                                                  cell_text(Value(package->changed_paths.front()))))
+                    .with("hint", "deploy again when it is complete, or list it in .deployignore"));
   LocalPackage packed{*std::move(package),
                       *spool ? ArchiveFile(*std::move(spool)) : ArchiveFile(std::move(bytes)),
                       std::move(cutter).finish()};
+  if (auto checked = check_service_toml_size(packed.archive); !checked) return fail(checked.error());
   if (auto checked = file.empty() ? Result<void>() : check_chosen_settings(packed, folder, file); !checked)
     return fail(checked.error());
   return packed;

@@ -46,9 +46,9 @@ class RolloutView {
   }
 
   /// `is_return`: the user has ordered this rollout to be undone, so that is its success.
-  Result<int> run(bool require_all, bool is_return = false) {
+  Result<int> run(bool is_return = false) {
     if (auto ended = follow(); !ended) return fail(ended.error());
-    return finish(require_all, is_return);
+    return finish(is_return);
   }
 
   /// Writes nothing to stdout.
@@ -128,17 +128,22 @@ class RolloutView {
             .with("hint", "p2p_admin deploy ls shows which nodes have the new version"));
   }
 
-  int finish(bool require_all, bool is_return) {
+  int finish(bool is_return) {
     clear_progress();
     if (cli_.output == OutputFormat::json || cli_.output == OutputFormat::yaml)
       print_document(cli_.terminal, cli_.output, last_);
     if (is_machine_readable(cli_.output)) cli_.terminal.note(pending_line(last_) + trial_line(last_));
     cli_.terminal.err(shared_account_warnings(last_) + copy_warnings(last_));
-    const std::vector<std::string> problems = listed_names(std::as_const(last_)["proxy_problems"]);
-    for (const std::string& problem : problems) cli_.terminal.err("error: " + problem + '\n');
-    if (!problems.empty()) return exit_partial;
-    if (is_return && has_returned(last_)) return require_all && is_incomplete(last_) ? exit_partial : 0;
-    return rollout_exit_code(last_, require_all);
+    const Value& status = std::as_const(last_)["rollout"]["status"];
+    const bool is_as_ordered = status == Value(is_return ? "rolled_back" : "done");
+    // The steps have already explained a rollout that has failed.
+    if (is_as_ordered || is_machine_readable(cli_.output))
+      (void)report_unmet(cli_, last_);
+    else
+      for (const std::string& problem : listed_names(std::as_const(last_)["proxy_problems"]))
+        cli_.terminal.err("error: " + problem + '\n');
+    if (is_return && is_as_ordered) return is_incomplete(last_) ? exit_partial : 0;
+    return rollout_exit_code(last_);
   }
   Result<void> leave() {
     clear_progress();
@@ -163,9 +168,14 @@ class RolloutView {
 
 std::string deployment_path(const std::string& service) { return "/deployments/" + percent_encoded(service); }
 
-Result<int> watch_rollout(const Invocation& args, CliContext& cli, NodeSession& session,
-                          const std::string& service) {
-  return RolloutView(cli, session, service).run(args.has("require-all"));
+int report_unmet(CliContext& cli, const Value& deployment) {
+  const std::vector<std::string> unmet = unmet_of(deployment);
+  for (const std::string& cause : unmet) cli.terminal.err("error: " + cause + '\n');
+  return unmet.empty() ? 0 : exit_partial;
+}
+
+Result<int> watch_rollout(CliContext& cli, NodeSession& session, const std::string& service) {
+  return RolloutView(cli, session, service).run();
 }
 
 Result<Value> await_rollout(CliContext& cli, NodeSession& session, const std::string& service,
@@ -178,13 +188,13 @@ Result<int> watch_or_leave(const Invocation& args, CliContext& cli, NodeSession&
   const std::string service = cell_text(begun["service"]);
   if (!args.has("detach"))
     return RolloutView(cli, session, service, cell_text(begun["at"]), std::move(lines))
-        .run(args.has("require-all"), begun["rollout"]["rolling_back"] == Value(true));
+        .run(begun["rollout"]["rolling_back"] == Value(true));
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, begun);
   else
     cli.terminal.out(
         fmt::format("the rollout has started; to watch it: p2p_admin deploy watch {}\n", service));
-  return args.has("require-all") && is_incomplete(begun) ? exit_partial : 0;
+  return report_unmet(cli, begun);
 }
 
 }  // namespace p2p

@@ -10,9 +10,11 @@ namespace p2p {
 
 [[nodiscard]] std::string deployment_path(const std::string& service);
 
+/// Prints what has not happened of the last request, and returns the exit status for that.
+[[nodiscard]] int report_unmet(CliContext& cli, const Value& deployment);
+
 /// The newest rollout of the service.
-[[nodiscard]] Result<int> watch_rollout(const Invocation& args, CliContext& cli, NodeSession& session,
-                                        const std::string& service);
+[[nodiscard]] Result<int> watch_rollout(CliContext& cli, NodeSession& session, const std::string& service);
 
 /// For a command that does more than this: shows the steps as notes, and returns the deployment when the rollout has ended.
 /// `at`: when it began; empty: the newest one.

@@ -1,0 +1,62 @@
+#include "deploy/plans/deployment_risks.hpp"
+
+#include <algorithm>
+#include <ranges>
+
+#include <fmt/format.h>
+
+#include "deploy/plans/update_gap.hpp"
+#include "hosting/settings/service_toml.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+/// A node that still matches loses its copy to a lower number of copies, and one that never did only loses a canary.
+std::vector<std::string> deselected_nodes(const Deployment& current, const Deployment& next,
+                                          const FleetNodes& fleet) {
+  std::vector<std::string> ids = next.rollout.removes;
+  std::erase_if(ids, [&](const std::string& id) {
+    const NodeRow& row = find_node(fleet, id)->row;
+    return !current.candidates().matches(row) || next.candidates().matches(row);
+  });
+  return ids;
+}
+
+std::string settings_file_of(const Deployment& deployment, const std::string& package) {
+  const auto file = deployment.files.find(package);
+  return file == deployment.files.end() ? std::string(service_toml_name) : file->second;
+}
+
+bool is_deployed_already(const Deployment& current, const std::string& package) {
+  return current.package == package || std::ranges::count(current.canaries | std::views::values, package) > 0;
+}
+
+}  // namespace
+
+Risks deployment_risks(const Deployment* current, const DeploymentRequest& request, const Deployment& next,
+                       const FleetNodes& fleet) {
+  if (current == nullptr || current->package.empty()) return {};
+  const std::string& service = next.service;
+  Risks risks;
+  if (const std::vector<std::string> ids = deselected_nodes(*current, next, fleet); !ids.empty())
+    risks.push_back(
+        {Risk::Kind::removal, service,
+         fmt::format("these selectors would remove {} from {}{}", service, names_text(ids),
+                     request.is_whole ? ""
+                                      : " (omit them to keep its machines, or add --canary to update "
+                                        "only the selected ones)")});
+  const std::string before = settings_file_of(*current, current->package),
+                    after = settings_file_of(next, request.package);
+  if (before != after && !is_deployed_already(*current, request.package))
+    risks.push_back(
+        {Risk::Kind::removal, service,
+         fmt::format("{} runs with the settings of {}, and {} would replace them (another service "
+                     "needs its own name)",
+                     service, before, after)});
+  if (std::optional<UpdateGap> gap = update_gap(current, next, fleet); gap && gap->is_risk)
+    risks.push_back({Risk::Kind::outage, service, std::move(gap->text)});
+  return risks;
+}
+
+}  // namespace p2p
