@@ -211,7 +211,7 @@ update_a_program() {
   send_requests >"$PLACE/answers" &
   SENDER=$!
   wait_for '^version 1$' cat "$PLACE/answers"
-  step 'runs on 2 nodes' 'echo version 2 >"$SITE/index.html" && p2p_admin deploy "$SITE" --same-nodes --healthy-for 0s'
+  step 'runs on 2 nodes' 'echo version 2 >"$SITE/index.html" && p2p_admin deploy "$SITE" --healthy-for 0s'
   wait_until_closed "${old_copies[@]}"
   wait_for '^version 2$' tail -n 1 "$PLACE/answers"
   stop_requests || fail "the loop that sends requests exited with status $?"

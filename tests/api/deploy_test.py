@@ -109,7 +109,7 @@ class Deploy(ClusterCase):
         self.assertIn("greeter is now on w2\nw1 accepts no new calls", drain.communicate()[0])
         self.assertFalse(self.installed("w1").exists())
 
-        self.program("drain", "w2", code=7)
+        self.program("drain", "w2", "--accept", "outage", code=7)
         self.assertIn("greeter: 0 of 1 copy running; too few", self.start_program("status").communicate()[0])
         self.kill(self.nodes[2])
         self.program("resume", "w1")
@@ -130,16 +130,21 @@ class Deploy(ClusterCase):
             until(lambda want=is_retried: all((self.first.rpc("greeter/version").status == 200) == want for _ in range(3)),
                   self.first.log)
 
-    def test_removals_are_shown_confirmed_on_a_terminal_and_undone_by_a_rollback(self):
+    def test_removals_are_refused_until_they_are_accepted_and_are_undone_by_a_rollback(self):
         self.deploy("one")
         narrower = ("deploy", self.folder(SOURCE.format(word="two")), "--node", "w1", "--healthy-for", "100ms")
         before = self.deployment()["at"]
-        for words in (narrower, ("deploy", "rm", "greeter")):
+        for words, question in (narrower, "accepts removal:greeter"), (("deploy", "rm", "greeter"), "removing it from 3 nodes"):
             code, asked = self.answer("n", *words)
             self.assertNotEqual(code, 0)
-            self.assertRegex(asked, r"removing it from \d nodes. Continue\?")
+            self.assertIn(question + ". Continue?", asked)
+        for options in [], ["--yes"], ["--dry-run"], ["--accept", "removal:other"]:
+            self.program(*narrower, *options, code=1)
+        body = {"service": "greeter", "package": self.deployment()["package"], "select": {"nodes": ["w1"]}}
+        refused = self.first.post("/deployments", body)
+        self.assertEqual((refused.status, [risk["accept"] for risk in refused.json["risks"]]), (409, ["removal:greeter"]))
         self.assertEqual(self.deployment()["at"], before)
-        self.assertIn("remove greeter from 2 nodes: c1, w2", self.program(*narrower))
+        self.assertEqual(self.answer("y", *narrower)[0], 0)
         self.wait_versions(None, "two", None)
         self.program("deploy", "watch", "work/greeter")
         self.program("deploy", "rollback", "greeter/")
@@ -166,20 +171,54 @@ class Deploy(ClusterCase):
         self.assertEqual(again.returncode, 0, printed)
         self.wait_version(self.nodes[1], "two")
 
-    def test_widening_is_confirmed_on_a_terminal_warned_of_elsewhere_and_avoided_by_same_nodes(self):
+    def test_an_update_without_selectors_keeps_its_machines(self):
         self.deploy("one", "--node", "w1")
-        wider = ("deploy", self.folder(SOURCE.format(word="two")), "--batch", "100%", "--healthy-for", "100ms")
-        code, asked = self.answer("n", *wider)
-        self.assertNotEqual(code, 0)
-        self.assertIn("adding it to 2 nodes. Continue?", asked)
-        self.program(*wider, "--same-nodes", "--node", "w2", code=2)
-        self.assertNotIn("warning", self.start_program(*wider, "--same-nodes").communicate(timeout=180)[1])
+        self.deploy("two")
         self.wait_versions(None, "two", None)
-        for options in (["--dry-run"], ["-q", "-o", "json"]):
-            _, warned = self.start_program(*wider, *options).communicate(timeout=180)
-            self.assertIn("also installed on 2 nodes: c1, w2", warned)
-        self.wait_versions("two", "two", "two")
-        self.assertNotIn("warning", self.start_program(*wider, "--dry-run").communicate(timeout=180)[1])
+        self.deploy("three", "--same-nodes")
+        body = {"service": "greeter", "package": self.deployment()["package"], "dry_run": True}
+        self.assertEqual(self.first.post("/deployments", body).json["select"], {"nodes": ["w1"]})
+        for unclear in None, {}, {"nodes": ["*", "!w9"]}:
+            self.assertEqual(self.first.post("/deployments", body | {"select": unclear}).status, 422, unclear)
+        self.deploy("four", "--node", "*")
+        self.wait_versions("four", "four", "four")
+
+    def test_a_second_rollback_must_name_its_version(self):
+        self.deploy("one", "--node", "w1")
+        first = self.deployment()["package"]
+        self.deploy("two")
+        self.program("deploy", self.folder(BROKEN), "--healthy-for", "0s", code=7)
+        failed = self.deployment()["rollout"]["package"]
+        self.assertIn(f"the rollout of {failed[:7]} was undone", self.program("deploy", "ls"))
+        self.assertEqual([self.deployment()["recent"][0][key] for key in ("package", "outcome")], [failed, "rolled_back"])
+        self.assertFalse(self.deployment()["can_roll_back"])
+        self.program("deploy", "rollback", "greeter", code=1)
+        self.assertEqual(self.first.post("/deployments/greeter/rollback", {}).json["reason"], "rolled_back")
+        self.wait_versions(None, "two", None)
+        self.program("deploy", "rollback", "greeter", "--to", first[:7])
+        self.wait_versions(None, "one", None)
+
+    def test_settings_that_no_node_would_load_are_refused_also_in_a_dry_run(self):
+        folder = self.folder(SOURCE.format(word="one"))
+        for settings, mistake in ('relaod = "stop-first"', "relaod"), ("[health", "service.toml:1"), ("#" * 70_000, "64 KiB"):
+            (folder / "service.toml").write_text(settings + "\n")
+            for options in ["--dry-run"], []:
+                process = self.start_program("deploy", folder, *options)
+                self.assertIn(mistake, process.communicate(timeout=60)[1])
+                self.assertEqual(process.returncode, 2)
+        body = {"service": "greeter", "package": "0" * 64, "service_toml": "relaod = 1", "dry_run": True}
+        self.assertEqual(self.first.post("/deployments", body).json["reason"], "invalid_settings")
+        self.assertEqual(self.first.get("/deployments").json["total"], 0)
+
+    def test_too_few_copies_and_a_disabled_one_are_no_success(self):
+        self.deploy("one", "--copies", "3", "--role", "worker", code=7)
+        self.assertRegex(self.deployment()["unmet"][0], "2 of 3 copies running")
+        self.program("deploy", "scale", "greeter", 2, "--healthy-for", "0s")
+        self.program("service", "disable", "greeter", "--node", "w2", "--yes")
+        self.deploy("two", code=7)
+        self.wait_versions(None, "two", "two")
+        self.program("service", "enable", "greeter", "--node", "w2")
+        until(lambda: self.deployment()["unmet"] == [], self.deployment, 60)
 
     def test_a_dry_run_prints_the_batches_and_changes_nothing(self):
         out = self.deploy("one", "--dry-run")
@@ -189,7 +228,7 @@ class Deploy(ClusterCase):
         self.deploy("one")
         self.deploy("two")
         table = (self.folders.state / "deployments.json").read_text()
-        plan = json.loads(self.deploy("three", "--node", "w1", "--dry-run", "-o", "json"))
+        plan = json.loads(self.deploy("three", "--node", "w1", "--accept", "removal", "--dry-run", "-o", "json"))
         self.assertEqual(plan["rollout"]["removes"], ["c1", "w2"])
         self.assertIn("batch 1  c1, w1, w2\n", self.program("deploy", "rollback", "greeter", "--dry-run"))
         self.assertIn("from 3 nodes: c1, w1, w2", self.program("deploy", "rm", "greeter", "--dry-run"))
@@ -255,7 +294,8 @@ class Deploy(ClusterCase):
         source = SOURCE.format(word="one") + f"\nimport os\nassert not os.path.exists({str(obstacle)!r})\n"
         (self.folder(source) / "service.toml").write_text('reload = "stop-first"\n')
         self.program("deploy", self.folder(source), "--batch", "100%", "--healthy-for", "100ms")
-        self.deploy("two")
+        self.deploy("two", code=1)
+        self.deploy("two", "--accept", "outage:greeter")
         obstacle.touch()
         at_once = self.start_program("deploy", "rollback", "greeter", "--batch", "100%", "--dry-run")
         self.assertIn("all copies at once leaves a gap", at_once.communicate(timeout=60)[1])
@@ -271,14 +311,14 @@ class Deploy(ClusterCase):
         self.deploy("one", "--node", "w2")
         self.nodes[2].stop()
         self.wait_status(self.first, self.nodes[2], "left")
-        self.assertIn("is on trial", self.program("deploy", self.folder(BROKEN), "--node", "w2"))
+        self.assertIn("is on trial", self.program("deploy", self.folder(BROKEN), "--node", "w2", code=7))
         self.assertIn("is on trial", self.program("deploy", "ls"))
         self.nodes[2] = self.node("worker", "w2", "--coord", f"{LOOP}:{self.first.port}")
         until(lambda: self.deployment()["rollout"]["status"] == "rolled_back", self.deployment, 60)
         self.wait_versions(None, None, "one")
         self.assertRegex(self.program("deploy", "ls"), "greeter on w2: rolled_back: .*nothing_of_this_name")
 
-    def deploy_program(self, port, prelude="", start="3s"):
+    def deploy_program(self, port, prelude="", start="3s", code=0):
         """Deploys to w2 a server that runs the shell commands of `prelude` first."""
         folder = self.folders.path / "work/greeter"
         folder.mkdir(parents=True, exist_ok=True)
@@ -287,7 +327,7 @@ class Deploy(ClusterCase):
         (folder / "service.toml").write_text(
             f'timeouts.start = "{start}"\ntimeouts.stop = "3s"\n'
             f'[program]\nrun = ["sh", "run.sh"]\nport = {port}\ncheck = "/"\nlinger = "0s"\n')
-        return self.program("deploy", folder, "--node", "w2", "--healthy-for", "0s")
+        return self.program("deploy", folder, "--node", "w2", "--healthy-for", "0s", code=code)
 
     def stop_w2(self):
         self.nodes[2].stop()
@@ -304,7 +344,7 @@ class Deploy(ClusterCase):
         self.deploy_program(port)
         self.stop_w2()
         starts = self.folders.path / "starts"
-        self.assertIn("is on trial", self.deploy_program(port, f"trap '' TERM; echo >>{starts}; exec sleep 60", "5s"))
+        self.assertIn("is on trial", self.deploy_program(port, f"trap '' TERM; echo >>{starts}; exec sleep 60", "5s", code=7))
         self.start_w2()
         until(starts.exists, self.deployment, 60)
         self.assertIn("greeter: it is deployed, but runs on no node", self.status())
@@ -342,12 +382,12 @@ class Deploy(ClusterCase):
     def test_a_machine_that_was_shut_down_is_pending(self):
         self.nodes[2].stop()
         self.wait_status(self.first, self.nodes[2], "left")
-        self.assertIn("pending: w2", self.deploy("one"))
+        self.assertIn("pending: w2", self.deploy("one", code=7))
         self.assertIn("pending: w2", self.deploy("two", "--require-all", code=7))
-        self.assertIn("pending: w2", self.program("deploy", "rollback", "greeter", "--require-all", code=7))
+        self.assertIn("pending: w2", self.program("deploy", "rollback", "greeter", code=7))
         self.assertIn("greeter on w2: pending", self.program("deploy", "ls"))
-        self.assertIn("pending: w2", self.program("deploy", "rm", "greeter", "--require-all", code=7))
-        self.assertNotIn("pending", self.deploy("one", "--status", "alive", "--require-all"))
+        self.assertIn("pending: w2", self.program("deploy", "rm", "greeter", code=7))
+        self.assertNotIn("pending", self.deploy("one", "--status", "alive"))
 
     def test_a_machine_that_is_off_neither_takes_the_service_away_nor_loses_it_unannounced(self):
         self.deploy("one")
@@ -357,12 +397,11 @@ class Deploy(ClusterCase):
         self.deploy("two", "--node", "w2", code=1)
         self.deploy("two", "--node", "w2", "--canary", code=1)
         self.assertEqual(self.deployment()["at"], before)
-        process = self.start_program("deploy", self.folder(BROKEN), "--status", "alive", "--dry-run")
-        out, err = process.communicate(timeout=60)
+        self.deploy("two", "--status", "alive", code=1)
+        out = self.deploy("two", "--status", "alive", "--accept", "removal", "--dry-run")
         self.assertIn("pending: w2 (off; the service is removed when the node reconnects)", out)
         self.assertNotIn("it is updated when", out)
-        self.assertIn("omit --status", err)
-        out = self.program("deploy", self.folder(BROKEN), "--node", "w*", "--max-failures", 1, code=7)
+        out = self.program("deploy", self.folder(BROKEN), "--node", "w*", "--accept", "removal", "--max-failures", 1, code=7)
         self.assertIn("failed on every node that was tried", out)
         self.assertEqual(self.deployment()["rollout"]["status"], "rolled_back")
         self.wait_versions("one", "one", "one")
@@ -434,7 +473,7 @@ class Deploy(ClusterCase):
         off = self.nodes[2]
         self.kill(off)
         self.wait_status(self.first, off, "dead")
-        out = self.program("deploy", self.folder(SOURCE.format(word="one")), "--healthy-for", "1s")
+        out = self.program("deploy", self.folder(SOURCE.format(word="one")), "--healthy-for", "1s", code=7)
         self.assertIn("pending: w2", out)
         back = self.node("worker", "w2", "--coord", f"{LOOP}:{self.first.port}", port=off.port)
         self.nodes[2] = back

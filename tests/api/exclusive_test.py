@@ -48,7 +48,7 @@ class Exclusive(unittest.TestCase):
     def test_a_deployment_moves_it_and_turns_the_setting_off_and_on(self) -> None:
         self.deploy("exclusive = true", "--copies", "1", "--node", "a")
         first = self.solo.next_run()
-        self.deploy("exclusive = true", "--node", "b")
+        self.deploy("exclusive = true", "--node", "b", "--accept", "removal")
         self.assertEqual((first.node, self.solo.next_run().node), ("a", "b"))
         self.assertEqual(self.solo.pids("cleanups"), [first.pid])
         self.assertEqual([(row["node_id"], row["state"]) for row in self.nodes["a"].get("/deployments/solo").json["nodes"]],

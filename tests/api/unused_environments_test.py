@@ -114,7 +114,8 @@ class UnusedEnvironments(ClusterCase):
         self.wait_all_see([self.c1, self.w1])
         self.w1.wait_call("shop/ask", wanted=8)
         for version in 7, 6, 5, 4:
-            self.cli("deploy", "rollback", "shop", "--yes")
+            shop = self.c1.get("/deployments/shop").json
+            self.cli("deploy", "rollback", "shop", "--yes", "--to", shop["package" if shop["canaries"] else "previous"])
             self.w1.wait_call("shop/ask", wanted=version)
 
         self.cli("deploy", "rm", "shop", "--yes")

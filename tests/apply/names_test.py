@@ -66,7 +66,7 @@ class Names(ApplyCase):
         self.hub.run("deploy", self.folder("edited"), "--name", "editor", "--file", "worker.toml", *ON_WEB1)
         (self.net["web1"].home / "services/editor/extra").touch()
         self.addCleanup(self.hub.run, "deploy", "rm", "editor", "--yes")
-        until(lambda: "deploy FOLDER --name editor --file worker.toml --same-nodes" in self.hub.ran("status").stdout,
+        until(lambda: "deploy FOLDER --name editor --file worker.toml" in self.hub.ran("status").stdout,
               lambda: self.hub.ran("status").stdout, 60)
 
     def test_code_that_declares_another_name_is_refused_until_it_leaves_the_name_open(self):
@@ -75,7 +75,7 @@ class Names(ApplyCase):
         with self.nothing_written():
             self.assertIn("would take the calls of stock", self.printed(self.hub.ran(*staging), 2))
         self.assertIn("would take the calls of stock", self.printed(self.hub.ran("lint", folder, "--name", "staging"), 1))
-        self.assertIn("would take the calls of stock", self.dry_run('[deployments.staging]\nfolder = "stock"'))
+        self.assertIn("would take the calls of stock", self.dry_run('[deployments.staging]\nfolder = "stock"', code=7))
         self.write("stock/main.py", SERVICE.replace("SERVICE_NAME", "# SERVICE_NAME"))
         self.hub.run(*staging)
         self.assertEqual(self.net["web1"].json("call", "staging.who"), "staging")

@@ -42,6 +42,8 @@ def given(**members):
 class Seeded(ApplyCase):
     """The model has each object as the export writes it, except that settings are by machine."""
 
+    ACCEPT = "--accept", "outage,removal"
+
     def some(self, items, least=0):
         return self.random.sample(list(items), self.random.randint(least, len(items)))
 

@@ -31,14 +31,15 @@ class Reports(ProgramCase):
         store = self.deploy("store", FIXED)
         self.ctl.run("systemd-run python3 -m http.server 7000")
         wait_for("the other server", lambda: self.ctl.succeeds("true </dev/tcp/127.0.0.1/7000"))
-        said = self.ctl.run("p2p_admin deploy /root/store --role coordinator --yes 2>&1", code=7).out
+        said = self.ctl.run("p2p_admin deploy /root/store --role coordinator --accept removal --yes 2>&1", code=7).out
         self.assertIn("port 7000 is in use", said)
         self.assertNotIn("not rolled back", said)
         self.assertEqual(self.serving("store"), store)
 
     def test_forget_names_the_programs_that_would_keep_running(self):
         self.deploy("kept")
-        self.assertRegex(self.ctl.run("p2p_admin forget web-1 --remove --dry-run").err, "kept.*: programs keep running")
+        self.assertRegex(self.ctl.run("p2p_admin forget web-1 --remove --accept outage --dry-run").err,
+                         "kept.*: programs keep running")
 
 
 if __name__ == "__main__":

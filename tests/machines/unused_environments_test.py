@@ -1,5 +1,6 @@
 """The virtual environments in the cache of a service's account are removed when nothing needs them, and no sooner."""
 
+import json
 import unittest
 
 from testbed.systemd.accounts import ACCOUNT, NODE, AccountCase
@@ -55,7 +56,8 @@ class UnusedEnvironments(AccountCase):
         self.ctl.reboot()
         self.answering("shop")
         for version in 6, 5, 4:
-            self.ctl.run("p2p_admin deploy rollback shop --yes", seconds=300)
+            previous = json.loads(self.ctl.run("p2p_admin deploy ls shop -o json").out)["previous"]
+            self.ctl.run(f"p2p_admin deploy rollback shop --to {previous} --yes", seconds=300)
             self.assertEqual(self.call("shop.load", module="word")["word"], version)
 
         self.ctl.run("p2p_admin deploy rm shop --yes")

@@ -64,7 +64,7 @@ class Deployments(AdviceCase):
         self.deploy("unsent", 1, "--node", "web1,web2")
         packages = {path for machine in (self.ctl, self.web2) for path in find(machine.state, "packages/*.tar")}
         with self.switched_off(self.web1):
-            folder = self.deploy("unsent", 2, "--node", "web1,web2")
+            folder = self.deploy("unsent", 2, "--node", "web1,web2", code=7)
             for path in {path for machine in (self.ctl, self.web2) for path in find(machine.state, "packages/*.tar")} - packages:
                 path.unlink()
         advice = self.see("deployed_version_missing", "unsent")
@@ -89,12 +89,6 @@ class Deployments(AdviceCase):
             self.assert_fixed("trial", version, self.web1, self.web2)
         self.assertFalse((self.ctl.home / "services/trial").exists())
 
-    def test_service_versions_differ_during_a_rollout_ends_with_it(self):
-        self.deploy("rolling", 1, "--node", "web1,web2")
-        self.ctl.run("deploy", self.folder("rolling", 2), "--same-nodes", "--batch", "1", "--healthy-for", "6s", "--detach")
-        self.follow(self.see("service_versions_differ", "rolling", shows="web2"), "deploy watch")
-        self.assert_fixed("rolling", 2, self.web1, self.web2)
-
     def test_service_versions_differ_because_of_a_manual_copy_ends_when_that_is_replaced(self):
         folder = self.deploy("mixed", 1, "--node", "web1")
         self.web2.serve("mixed", self.files("mixed", 2))
@@ -117,8 +111,7 @@ class Deployments(AdviceCase):
 
         again = self.ctl.ran("deploy", folder, "--same-nodes", "--healthy-for", "0s", "--batch", "1")
         self.assertEqual(again.returncode, 7, again)
-        self.assertIn("fail there and be rolled back; enable it first with `p2p_admin service enable paused --node web2`",
-                      again.stderr)
+        self.assertIn("error: paused on web2: not ready: it is disabled", again.stderr)
         self.assertNotRegex(again.stdout, "rolled back on 0|not rolled back")
 
         (self.web1.home / "services/paused/extra.py").touch()
@@ -176,9 +169,9 @@ class Deployments(AdviceCase):
     def test_service_runs_nowhere_without_its_machine_ends_when_it_is_moved_or_removed_or_that_returns(self):
         folders = {name: self.deploy(name, 1, "--node", "web2") for name in ("moved", "dropped", "patient")}
         with self.switched_off(self.web2):
-            self.follow(self.see("service_runs_nowhere", "moved"), "deploy FOLDER", FOLDER=folders["moved"], NODES="web1")
+            self.follow(self.see("service_runs_nowhere", "moved"), "deploy FOLDER", 7, FOLDER=folders["moved"], NODES="web1")
             self.assert_fixed("moved", 1, self.web1)
-            self.follow(self.see("service_runs_nowhere", "dropped"), "deploy rm")
+            self.follow(self.see("service_runs_nowhere", "dropped"), "deploy rm", 7)
             self.assert_ended("dropped")
             self.see("service_runs_nowhere", "patient")
             self.assertIn("Start one of its machines", self.remedy("service_runs_nowhere"))
@@ -221,7 +214,7 @@ class Deployments(AdviceCase):
     def test_data_left_behind_ends_when_the_copy_returns_or_the_loss_is_accepted(self):
         folder, data = self.deploy_with_data("roamer")
         for node in "web2", "web1", "web2":
-            self.ctl.run("deploy", folder, "--node", node, "--healthy-for", "0s")
+            self.ctl.run("deploy", folder, "--node", node, "--accept", "removal", "--healthy-for", "0s")
             if node == "web1":
                 self.assert_ended("roamer")
             else:

@@ -120,10 +120,10 @@ class AdviceCase(NetworkCase):
         return [Advice(text, hint, code, re.findall("fix: (.*)", fixes))
                 for text, hint, code, fixes in BLOCK.findall(self.status()) if re.search(rf"\b{re.escape(subject)}\b", text)]
 
-    def shell(self, line, machine=None):
+    def shell(self, line, machine=None, code=0):
         machine = machine or self.ctl
         status, printed = machine.tool("sh", "-c", f'PATH="{machine.program.parent}:$PATH"; {line}')
-        self.assertEqual(status, 0, f"{line}\n{printed}\n{self.status()}")
+        self.assertEqual(status, code, f"{line}\n{printed}\n{self.status()}")
         return printed
 
     def see(self, code, subject, having="", meanwhile=lambda: None, shows=None):
@@ -135,12 +135,13 @@ class AdviceCase(NetworkCase):
         self.assertIn(subject if shows is None else shows, self.shell(advice.hint))
         return advice
 
-    def follow(self, advice, words, **placeholders):
+    def follow(self, advice, words, code=0, **placeholders):
         """Runs the one fix that has these words, as it was printed, after checking that the problem is still there."""
         lines = [line for line in advice.fixes if words in line.partition("#")[0]]
         self.assertEqual(len(lines), 1, advice)
         self.assertIn(f"# {advice.code}\n", self.status())
-        return self.shell(re.sub(r"\b(FOLDER|FILE|NODES|NODE|N)\b", lambda found: str(placeholders[found[1]]), lines[0]))
+        return self.shell(re.sub(r"\b(FOLDER|FILE|NODES|NODE|N)\b", lambda found: str(placeholders[found[1]]), lines[0]),
+                          code=code)
 
     def assert_ended(self, subject):
         """No problem is left, also none with another code. The wait is shorter than the minute after which some expire."""

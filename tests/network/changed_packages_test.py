@@ -15,7 +15,7 @@ from testbed.network.machines import NetworkCase, cluster, done
 from testbed.wire import until
 
 MIB = 1024 * 1024
-DEPLOY = ("--role", "worker", "--batch", "100%", "--healthy-for", "0s", "--yes")
+DEPLOY = ("--role", "worker", "--batch", "100%", "--healthy-for", "0s", "--yes", "--accept", "outage")
 PROGRAM = """#!/bin/sh
 echo "written beside the code" >beside.log
 echo "changed by the program" >>lib/changed-in-place
@@ -25,7 +25,7 @@ exec sleep 600
 PYTHON = """import sys
 sys.path.insert(0, ".")
 from p2p_client import Cluster
-Cluster().deploy("shop", role="worker", batch="100%", healthy_for=0)
+Cluster().deploy("shop", role="worker", batch="100%", healthy_for=0, accept=["outage"])
 """
 # Most batches repeat one chunk, which counts the same.
 FLOOD = """import http.client, json, ssl, sys

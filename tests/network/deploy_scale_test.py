@@ -82,7 +82,7 @@ class DeployScale(ApplyCase):
         until(lambda: shows(b"was changed after it was read"), screen.decode)
         self.wait_for_files("cart", 2, 2)
 
-    def test_it_warns_of_canaries_and_does_not_spread_a_failed_version(self) -> None:
+    def test_it_names_ended_canaries_and_does_not_spread_a_failed_version(self) -> None:
         self.deploy("blog", 1, "--node", "web1,web2")
         self.deploy("blog", 2, "--canary", "--node", "web1")
         ran = self.hub.ran("deploy", "scale", "blog", "all", *QUICKLY)
@@ -104,7 +104,7 @@ class DeployScale(ApplyCase):
         first, second, third = (self.deploy("wiki", version, "--node", "web1") for version in (1, 2, 3))
         self.assertNotIn("discards", self.hub.ran("deploy", "rollback", "wiki", "--dry-run").stderr)
         ran = self.hub.ran("deploy", "rollback", "wiki", "--to", first)
-        self.assertIn(f"warning: wiki: the rollback to {first} discards what was deployed after it: {third}, {second};",
+        self.assertIn(f"wiki: the rollback to {first} discards what was deployed after it: {third}, {second};",
                       ran.stderr)
         self.wait_for_files("wiki", 1)
         self.assertIsNone(self.shown("wiki")["previous"])
@@ -122,7 +122,7 @@ class DeployScale(ApplyCase):
         self.hub.run("service", "disable", "till", "--node", "web2", "--yes", env=eve)
         wait_for_hint("enable", "add --node with machines that `p2p_admin deploy ls till` lists")
         self.hub.run("service", "enable", "till", "--node", "web2", "--yes", env=eve)
-        self.deploy("till", 2, "--no-rollback", "--batch", "2", "--healthy-for", "30s", run="false", code=7)
+        self.deploy("till", 2, "--no-rollback", "--batch", "2", "--accept", "outage", "--healthy-for", "30s", run="false", code=7)
         wait_for_hint("restart", "till is on web2, so add --node web2;")
         self.deploy("safe", 1)
         self.assertNotIn("web", self.hub.run("service", "restart", "safe", code=4, env=eve))

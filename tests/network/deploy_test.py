@@ -37,7 +37,7 @@ class Deploying(NetworkCase):
 
             third.stop(signal.SIGKILL)
             until(lambda: first.nodes("dead") == ["web3"], lambda: first.run("nodes"), 60)
-            printed = first.run("deploy", self.folder(first, "two"), "--healthy-for", "1s")
+            printed = first.run("deploy", self.folder(first, "two"), "--healthy-for", "1s", code=7)
             self.assertIn("pending: web3", printed)
             third.start("worker")
             self.wait_version(third, "two")

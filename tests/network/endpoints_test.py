@@ -112,7 +112,7 @@ class Endpoints(NetworkCase):
 
     def move_under(self, idle):
         self.ping(idle)
-        self.deploy("cache", {}, "--node", "web2", "--yes")
+        self.deploy("cache", {}, "--node", "web2", "--accept", "removal")
         self.assertEqual(idle.recv(1), b"")
         self.ping(self.enterContext(socket.create_connection((LOOP, 16379), 30)))
 

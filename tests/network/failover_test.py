@@ -70,7 +70,7 @@ class Failover(FailoverCase):
             self.solo.next_run()
             self.hub.run("service", "restart", "solo", "--node", "web2", "--yes")
         with self.losing_nothing(self.web1, *third, *services, *on_web2):
-            self.deploy("--node", "web1")
+            self.deploy("--node", "web1", "--accept", "removal")
         with self.losing_nothing(self.web1, *third, *on_web2):
             self.web1.stop()
             self.web1.start("worker")

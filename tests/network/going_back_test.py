@@ -105,7 +105,7 @@ class GoingBack(NetworkCase):
         self.hub, web = net["hub"], net["web"]
         deploy(self.hub, "--copies", "1", "--node", "hub")
         self.hub.run("backup", "backup.tar.gz")
-        deploy(self.hub, "--copies", "1", "--node", "web")
+        deploy(self.hub, "--copies", "1", "--node", "web", "--accept", "removal")
         on_web = ask(web, "epoch")
         web.stop(signal.SIGKILL)
 

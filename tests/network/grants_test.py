@@ -90,9 +90,9 @@ class OneCoordinator(HubCase):
         grant(self.ctl, "placed", self.work.hold, to="manual")
         copy = copy_on(self.web, "manual")
         self.assertEqual(refusal(copy.start("placed")), "forbidden/not_placed")
-        for withdraw in (lambda: deploy(self.ctl, "manual", "--tag", "kind=shop"),
+        for withdraw in (lambda: deploy(self.ctl, "manual", "--tag", "kind=shop", "--accept", "removal"),
                          lambda: self.ctl.run("deploy", "rm", "manual", "--yes")):
-            deploy(self.ctl, "manual", "--node", "web", "--replace")
+            deploy(self.ctl, "manual", "--node", "web", "--replace", "--accept", "removal")
             job = copy.ready().start("placed")
             self.work.wait_running(1)
             withdraw()

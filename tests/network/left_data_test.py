@@ -76,9 +76,11 @@ class Plans(DataCase):
         (moved := books.with_name("moved.toml")).write_text(
             'format = 1\n[deployments.books]\nfolder = "books"\nselect = { nodes = ["web2"] }\n')
         (empty := books.with_name("empty.toml")).write_text("format = 1\n[deployments]\n")
-        plans = [("drain", "web1"), ("reboot", "--node", "web1"), ("label", "web1", "app-"),
-                 ("deploy", books, "--node", "web2"), ("deploy", "rm", "books"), ("forget", "web1", "--remove"),
-                 ("token", "join", "--replace", "web1"), ("apply", file), ("apply", moved), ("apply", empty, "--prune")]
+        outage, removal = ("--accept", "outage"), ("--accept", "removal")
+        plans = [("drain", "web1"), ("reboot", "--node", "web1", *outage), ("label", "web1", "app-", *outage),
+                 ("deploy", books, "--node", "web2", *removal), ("deploy", "rm", "books"),
+                 ("forget", "web1", "--remove", *outage), ("token", "join", "--replace", "web1"), ("apply", file, *outage),
+                 ("apply", moved, *removal), ("apply", empty, "--prune", *outage)]
         orders = self.data(self.web1, "books") / "orders"
         for plan in plans:
             with self.subTest(plan):

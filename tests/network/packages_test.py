@@ -69,7 +69,7 @@ class Packages(NetworkCase):
                                  for path, body in requests.items()})
 
             self.assertEqual(status(third, second), "200")
-            first.run("deploy", folder, "--node", "web2", "--healthy-for", "100ms", "--yes")
+            first.run("deploy", folder, "--node", "web2", "--healthy-for", "100ms", "--accept", "removal")
             self.assertEqual((status(second, first), status(third, first)), ("200", "404"))
             until(lambda: status(third, second) == "404", "the refusal of the other worker")
 

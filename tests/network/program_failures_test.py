@@ -89,11 +89,12 @@ class ProgramFailures(NetworkCase):
         until(lambda: self.ctl.ran("deploy", "watch", "shop").returncode == 0, lambda: self.ctl.run("deploy", "ls"), 30)
 
     def last_ready_copy(self):
-        options = ("--same-nodes", "--dry-run")
+        options = ("--dry-run", "--accept", "outage")
         self.assertNotIn("gap", self.deploy("fixed", {"new": ""}, *options))
         for name in WORKERS[1:]:
             self.net[name].stop()
         until(lambda: "a gap" in self.deploy("fixed", {}, *options), self.ctl.text)
+        self.assertIn("--accept outage:fixed", self.deploy("fixed", {}, status=1))
 
     def stopped_proxies(self):
         """They count only once they have missed a change."""
@@ -103,7 +104,7 @@ class ProgramFailures(NetworkCase):
         said = self.deploy("late", program_files(AUTO, top='vars.COLOUR = "COLOUR"'), "--node", "web1", status=7)
         self.assertRegex(said, "error: proxies on web2 .*the node is stopped")
         for fails, *words in ((True, "service", "restart", "late", "--node", "web1"),
-                              (True, "var", "set", "COLOUR=blue", *for_late), (False, "drain", "web1")):
+                              (True, "var", "set", "COLOUR=blue", *for_late), (False, "drain", "web1", "--accept", "outage")):
             ran = self.ctl.ran(*words)
             self.assertIn("proxies on web2 and 1 more have outdated endpoints", ran.stdout + ran.stderr, words)
             self.assertEqual(ran.returncode != 0, fails, ran)

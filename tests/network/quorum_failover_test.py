@@ -154,7 +154,9 @@ class Failover(QuorumCase):
         until(lambda: copy.exists() and '"user.add"' in copy.read_text(), self.logs)
         for worker in self.workers:
             worker.node.send_signal(signal.SIGSTOP)  # so that they cannot fetch the package in time
-        writer.run("deploy", greeter_on(writer, "hello"), "--role", "worker", "--batch", "1", "--healthy-for", "0s", "--detach")
+        begun = writer.ran("deploy", greeter_on(writer, "hello"), "--role", "worker", "--batch", "1", "--healthy-for", "0s",
+                           "--detach")
+        self.assertIn("the rollout has started", begun.stdout)  # its status is 7 if the workers already count as silent
         writer.stop(signal.SIGKILL)
         writer.forget_state()
         for worker in self.workers:

@@ -53,7 +53,7 @@ class RecentDeployments(QuorumCase):
         self.deploy(1)
         back_up(self.hub)
         web.stop()
-        self.deploy(2, run="false")
+        self.deploy(2, run="false", code=7)
         self.assertTrue(self.wait_for("deploy done")[0]["on_trial"])
         web.start("worker")
         before = self.wait_for("deploy rolled_back", "deploy done")

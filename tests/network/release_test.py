@@ -180,9 +180,9 @@ class ReleaseCommands(NetworkCase):
         for worker in self.workers:
             worker.stop()
         self.ctl.wait_nodes("ctl")
-        self.assertIn("the rollout waits", self.deploy("--detach", where=("--same-nodes",)))
+        self.assertIn("the rollout waits", self.deploy("--detach", where=(), status=7))
         web2.start("worker")
-        self.assertIn("succeeded on web2", self.said("deploy", "watch", "shop"))
+        self.assertIn("succeeded on web2", self.said("deploy", "watch", "shop", status=7))  # web1 is still off
         self.assertEqual(self.runs(), ["start 1 web1", "end 1 web1", "start 2 web1", "start 3 web1", "start 4 web1",
                                        "start 5 web2", "end 5 web2"])
 
@@ -234,7 +234,7 @@ class ReleaseCommands(NetworkCase):
 
         web1 = self.workers[0]
         deploy(1, 0)
-        self.said("drain", "web1", "--dry-run")  # a plan looks at the data
+        self.said("drain", "web1", "--dry-run", "--accept", "outage")  # a plan looks at the data
         tables, = find(web1.state, "shop/tables")
         web1.stop()
         shutil.rmtree(tables.parent)

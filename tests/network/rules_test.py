@@ -132,6 +132,14 @@ class Rules(NetworkCase):
                         admitted.add(kind)
                 self.assertEqual(admitted, CHANNELS.get(action, set()) if node == "web1" else set(), (action, node))
 
+    def test_a_rule_with_an_unclear_selection_is_not_added(self):
+        before = self.ctl.json("allow", "ls")
+        self.assertIn("would exclude nothing", self.ctl.run("allow", "unit", "logs", "--node", "*,!dbl", code=2))
+        admin = self.ctl.run("token", "issue", "--role", "admin", "-q").strip()
+        rule = {"user": "unit", "action": "logs", "nodes": None, "labels": ["team=shop"]}
+        self.assertEqual(self.post(admin, "/admin/rules", rule)["code"], "invalid_params")
+        self.assertEqual(self.ctl.json("allow", "ls"), before)
+
     def test_a_selection_beyond_the_rules_is_refused_before_anything_starts(self):
         self.assert_refused(self.ran("unit", "unit", "restart", "nginx", "--yes"), "no rule allows unit:nginx on ctl, db1")
         self.assert_refused(self.ran("unit", "unit", "restart", "ssh", "--node", "web1"))
@@ -255,7 +263,7 @@ class Rules(NetworkCase):
         self.addCleanup(self.ctl.run, "deploy", "rm", "clock", "--yes")
         for version, nodes in (("one", "web*"), ("two", "web1")):
             (folder / "main.py").write_text(SERVICE + f"# {version}\n")
-            self.ctl.run("deploy", "./clock", "--node", nodes, "--healthy-for", "0s", "--yes")
+            self.ctl.run("deploy", "./clock", "--node", nodes, "--healthy-for", "0s", "--accept", "removal")
         done = self.ran("ria", "deploy", "rollback", "clock", "--yes")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("# one", (self.web.home / "services/clock/main.py").read_text())

@@ -21,11 +21,11 @@ env = { MODE = "production" }
 SLEEPER = '[program]\nrun = ["sleep", "600"]\n'
 
 
-def deploy(hub, name, nodes, settings=SLEEPER):
+def deploy(hub, name, nodes, settings=SLEEPER, options=()):
     (folder := hub.home / name).mkdir(exist_ok=True)
     (folder / "service.toml").write_text(settings)
     (folder / "motto").write_text("tea\n")
-    hub.run("deploy", name, "--node", nodes, "--healthy-for", "0s", "--batch", "2", "--yes")
+    hub.run("deploy", name, "--node", nodes, "--healthy-for", "0s", "--batch", "2", "--yes", *options)
 
 
 class MarkingCase(ApplyCase):
@@ -221,7 +221,7 @@ class ClusterFile(MarkingCase):
         self.matches(text)
         self.assertEqual(self.exported()["runbooks"]["dump"]["job"]["in"], "blog")
         for node in "web2", "web1":
-            deploy(self.hub, "blog", node)
+            deploy(self.hub, "blog", node, options=("--accept", "removal"))
             self.assertEqual(self.hub.run("run", "--runbook", "dump"), f"{node} | done\n")
             self.assertIn(node, self.marked("dump", "blog"))
 

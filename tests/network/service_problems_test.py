@@ -137,7 +137,7 @@ class ServiceProblems(HubCase):
         self.ctl.run("notify", "unmute", "--node", "edge")
         ops.wait("problem", subject="nginx", nodes=["edge"])
 
-        self.deploy("--node", "edge")
+        self.deploy("--node", "edge", "--accept", "removal")
         until(lambda: self.listed() == ["watcher on edge: nginx: down"], self.listed, 60)
         self.catch_up(ops, self.edge)
         self.assertEqual(ops.events("resolved", subject="nginx"), [])

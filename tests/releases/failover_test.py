@@ -41,7 +41,7 @@ class Failover(FailoverCase):
         self.drain("old", "new", self.over_http(self.hub))
         self.deploy("--failover", "10s")
         until(lambda: self.over_http(self.old)(1) == "1", self.logs)
-        self.hub.run("drain", "new", code=7)
+        self.hub.run("drain", "new", "--accept", "outage", code=7)
         self.solo.keeps_running(0)
 
     def test_an_old_writer_grants_the_default_and_refuses_the_option(self):

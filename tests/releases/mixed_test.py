@@ -210,7 +210,7 @@ class Mixed(Cluster):
             for machine in (self.hub, self.db):
                 until(lambda m=machine: rows(m)["web"]["status"] == "left", machine.text)
             self.assertIn(self.hub.ran("user", "rm", "olga", "-y").returncode, (0, 7), "this build tells that web is off")
-            self.assert_exit(self.deploy("late", "one"))
+            self.assertIn(self.deploy("late", "one").returncode, (0, 7), "this build tells that web is off")
         finally:
             self.web.start("worker", "--tag", "zone=web")
         wait_result(self.web, "late.version", "one")
