@@ -92,13 +92,35 @@ class Drain(ClusterCase):
                    for record in node.audit() if record["action"].startswith("node.d")]
         self.assertEqual(actions[0], ("node.drain", node.id, "client", "operator", "ok"))
 
-    def test_a_restart_ends_the_drain(self):
+    def test_a_drain_survives_restarts_until_the_node_is_resumed(self) -> None:
         node = self.coordinator()
         self.act(node, node, "drain")
-        port = node.port
-        self.assertEqual(node.stop(), 0)
-        again = self.coordinator(port=port)  # waits until it is ready
+        self.kill(node)
+        for _ in range(2):
+            node = self.coordinator(port=node.port, wait=False)
+            until(lambda n=node: n.request("GET", "/health").json["state"] == "draining", node.log)
+            self.assertEqual(node.rpc("system/ping").status, 503)
+            self.assertEqual(node.stop(), 0)
+        node = self.coordinator(port=node.port, wait=False)
+        until(lambda: self.act(node, node, "resume").status == 200, node.log)
+        self.kill(node)
+        again = self.coordinator(port=node.port)  # waits until it is ready
         self.assertEqual(again.request("GET", "/health").json["state"], "ready")
+
+    def test_a_drain_that_cannot_be_saved_is_no_success(self) -> None:
+        node = self.coordinator()
+        obstacle = self.folders.state / f"nodes/{node.port}/drain.json"
+        obstacle.mkdir(mode=0o700)
+        answer = self.act(node, node, "drain")
+        self.assertEqual((answer.status, self.state(node, node)), (503, "draining"), answer)
+        obstacle.rmdir()
+        until(obstacle.is_file, node.log)
+
+    def test_an_unknown_risk_is_refused_and_an_accepted_one_is_recorded(self) -> None:
+        node = self.coordinator()
+        self.assertEqual(self.act(node, node, "drain", query="?accept=outage:").status, 400)
+        self.assertEqual(self.act(node, node, "drain", query="?accept=outage:db&keep_available=1").status, 200)
+        self.assertIn("outage:db", str([record for record in node.audit() if record["action"] == "node.drain"]))
 
     def test_any_node_forwards_the_command_and_both_record_the_actor(self):
         first = self.coordinator()

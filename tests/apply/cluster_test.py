@@ -158,11 +158,12 @@ class Example(ApplyCase):
             self.assertIn("--yes", self.printed(self.ran_apply("[labels]\nhub = { a = 'b' }"), INVALID))
 
     def test_the_plan_names_services_that_lose_ready_copies(self):
-        self.assertRegex(self.dry_run("[labels]\nweb-1 = {}\nweb-2 = {}"), "shop: no ready copy remains")
+        self.assertRegex(self.dry_run("[labels]\nweb-1 = {}\nweb-2 = {}", code=REMAINS), "shop: no ready copy remains")
         self.assertRegex(self.dry_run("[labels]\nweb-1 = {}"), "shop: .*web-1")
 
     def test_the_plan_sees_an_outage_that_only_several_steps_cause_together(self):
-        self.assertRegex(self.dry_run("[labels]\nweb-1 = { a = '1' }\nweb-2 = { a = '2' }"), "shop: no ready copy remains")
+        self.assertRegex(self.dry_run("[labels]\nweb-1 = { a = '1' }\nweb-2 = { a = '2' }", code=REMAINS),
+                         "shop: no ready copy remains")
 
 
 class Changes(ApplyCase):
@@ -212,7 +213,7 @@ class Changes(ApplyCase):
             empty = [] if section == "settings" else {}
             self.assertTrue(expected[section])
             self.matches(f"{section} = {empty}")
-            self.apply(f"{section} = {empty}", "--prune")
+            self.apply(f"{section} = {empty}", "--prune", "--accept", "outage:greeter")
             expected[section] = empty
             self.assertEqual(self.exported(), expected)
         self.round_trip()

@@ -20,6 +20,8 @@ def labels(web1, web2):
 
 
 class Deployments(ApplyCase):
+    ACCEPT = "--accept", "outage,removal"  # troubles_test.py has the refusals
+
     def setUp(self):
         self.folder("files/v1")
         self.addCleanup(self.ran_apply, "[deployments]", "--prune", "--yes")

@@ -38,6 +38,8 @@ def peek(pipe):
 
 
 class Interruptions(Applying, QuorumCase):
+    ACCEPT = "--accept", "outage"  # each round prunes the service of the previous one
+
     def test_all(self):
         self.start_three("web")
         self.user = self.hub
@@ -60,7 +62,7 @@ class Interruptions(Applying, QuorumCase):
         reader, writer = os.pipe2(os.O_DIRECT)
         fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, PAGE)
         with open(reader, "rb", buffering=0) as errors, subprocess.Popen(
-                self.user.words("apply", FILE, "--prune", "--yes"), cwd=self.user.home, env=self.user.env,
+                self.user.words("apply", FILE, "--prune", "--yes", *self.ACCEPT), cwd=self.user.home, env=self.user.env,
                 stdout=subprocess.DEVNULL, stderr=writer) as process:
             os.close(writer)
             try:
@@ -75,7 +77,7 @@ class Interruptions(Applying, QuorumCase):
     def wait_for_steps(self, steps):
         """Unlike `steps`, it allows a change meanwhile."""
         def left():
-            return self.user.ran_json("apply", FILE, "--prune", "--dry-run").get("steps")
+            return self.user.ran_json("apply", FILE, "--prune", "--dry-run", *self.ACCEPT).get("steps")
         until(lambda: left() == steps, lambda: f"{steps} are left, not {left()}", 60)
 
     def statuses_of_rollouts(self):
@@ -120,8 +122,8 @@ class Interruptions(Applying, QuorumCase):
         self.write(FILE, file_bytes(text))
         keyboard, terminal = pty.openpty()
         with open(keyboard, "r+b", buffering=0) as screen, open(terminal, "rb"), subprocess.Popen(
-                self.user.words("apply", FILE, "--prune"), cwd=self.user.home, env=self.user.env, stdin=terminal,
-                stdout=terminal, stderr=terminal) as process:
+                self.user.words("apply", FILE, "--prune", *self.ACCEPT), cwd=self.user.home, env=self.user.env,
+                stdin=terminal, stdout=terminal, stderr=terminal) as process:
             shown = bytearray()
 
             def read():

@@ -1,10 +1,12 @@
 """`apply` with a faulty file or in a troubled cluster: it keeps services running, and does what it still can."""
 
 import json
+import pty
+import subprocess
 import unittest
 
 from testbed.local.deployed_service import SOURCE
-from testbed.network.apply_kit import DIFFERS, INVALID, REMAINS, ApplyCase
+from testbed.network.apply_kit import DIFFERS, FILE, INVALID, REMAINS, ApplyCase, file_bytes
 from testbed.wire import until
 
 WEB = 'select = { labels = ["tier=web"] }'
@@ -32,7 +34,7 @@ class Troubles(ApplyCase):
 
     def remove_everything(self):
         self.apply("labels = { hub = {}, web1 = {}, web2 = {} }\nsettings = []\n[vars]\n[deployments]\n[runbooks]\n[receivers]",
-                   "--prune")
+                   "--prune", "--accept", "outage")
         until(lambda: not self.versions() and not self.versions("db"), self.hub.text, 60)
 
     def versions(self, service="shop"):
@@ -107,15 +109,54 @@ class Troubles(ApplyCase):
         self.assertEqual(self.versions(), {"web1": "one", "web2": "one"})
         self.assertIn("1 of 2 copies", self.apply(labels(web2="wbe") + shop, code=REMAINS))
 
-    def test_keep_available_refuses_the_steps_that_take_the_last_ready_copy(self):
+    def test_the_steps_that_take_the_last_ready_copy_are_refused(self):
         self.apply(labels(web1="web", web2="web") + deployment("shop", WEB, "copies = 2"))
-        for text, options in (labels(web1="wbe", web2="wbe"), ()), ("[deployments]", ("--prune",)):
+        for text, options in ((labels(web1="wbe", web2="wbe"), ()), ("[deployments]", ("--prune", "--keep-available")),
+                              ("[deployments]", ("--prune", "--accept", "outage:db"))):
             with self.nothing_written():
-                self.assertIn("would lose its last ready copy", self.apply(text, "--keep-available", *options, code=REMAINS))
-        printed = self.apply(labels(web1="a", web2="b") + RUNBOOK, "--keep-available", code=REMAINS)
-        self.assertIn("cannot apply label web2: shop would lose its last ready copy", printed)
+                self.assertIn("repeat with --accept outage:shop", self.apply(text, *options, code=REMAINS))
+            self.assertEqual([risk["accept"] for risk in self.plan(text, *options, code=REMAINS)["risks"]], ["outage:shop"])
+        printed = self.apply(labels(web1="a", web2="b") + RUNBOOK, code=REMAINS)
+        self.assertIn("cannot apply label web2: shop: no ready copy remains", printed)
         self.assertEqual((self.tiers(), list(self.exported()["runbooks"])), ({"web1": "a", "web2": "web"}, ["disk"]))
         until(lambda: self.versions() == {"web2": "one"}, self.hub.text, 60)
+        self.assertIn("accepted outage:shop", self.apply(labels(web2="b"), "--accept", "outage:shop"))
+        until(lambda: not self.versions(), self.hub.text, 60)
+
+    def test_an_entry_accepts_the_risks_of_its_own_service_only(self) -> None:
+        self.apply(deployment("shop", WORKERS) + deployment("db", WORKERS))
+        on_web1 = 'select = { nodes = ["web1"] }'
+        printed = self.apply(deployment("shop", on_web1, 'accept = ["removal"]') + deployment("db", on_web1), code=REMAINS)
+        self.assertIn("repeat with --accept removal:db", printed)
+        self.assertEqual((list(self.versions()), list(self.versions("db"))), (["web1"], ["web1", "web2"]))
+        self.refused(deployment("shop", on_web1, 'accept = ["removal:db"]'), "is not about shop", at="accept")
+        self.refused(deployment("shop", on_web1, 'accept = ["outrage"]'), "is not a risk", at="accept")
+
+    def test_a_terminal_asks_about_a_risk(self) -> None:
+        self.apply(deployment("shop", WORKERS))
+        self.write(FILE, file_bytes("[deployments]"))
+        for answers, status in (b"n\n", 1), (b"y\ny\n", 0):
+            self.assertEqual(len(self.versions()), 2)
+            keyboard, terminal = pty.openpty()
+            with open(keyboard, "r+b", buffering=0) as screen, open(terminal, "rb"):
+                screen.write(answers)
+                ran = subprocess.run(self.hub.words("apply", FILE, "--prune"), cwd=self.hub.home, env=self.hub.env, timeout=120,
+                                     stdin=terminal, stdout=subprocess.DEVNULL, stderr=terminal, check=False)
+                self.assertIn(b"This accepts outage:shop", screen.read(4096))
+            self.assertEqual(ran.returncode, status)
+        self.assertEqual(self.versions(), {})
+
+    def test_tags_that_take_the_last_ready_copy_are_refused(self) -> None:
+        self.hub.run("config", "set", "node.tags={ zone = 'a' }", "--node", "web1", "--yes")
+        until(lambda: self.hub.json("nodes", "web1")["tags"] == {"zone": "a"}, self.hub.text, 60)
+        self.apply(deployment("shop", 'select = { tags = ["zone=a"] }', "copies = 1"))
+        retag = "config", "set", "node.tags={ zone = 'b' }", "--node", "web1", "--yes"
+        self.assertIn("repeat with --accept outage:shop", self.hub.run(*retag, code=1))
+        text = '[[settings]]\nselect.nodes = ["web1"]\nconfig = { "node.tags" = { zone = "b" } }'
+        self.assertIn("repeat with --accept outage:shop", self.apply(text, code=REMAINS))
+        self.assertEqual(self.versions(), {"web1": "one"})
+        self.apply(text, "--accept", "outage:shop")
+        until(lambda: not self.versions(), self.hub.text, 60)
 
     def test_a_disabled_copy_is_reported_and_blocks_neither_other_steps_nor_a_new_version(self):
         for members in (WORKERS,), (WORKERS, "copies = 2"):
@@ -165,13 +206,13 @@ class Troubles(ApplyCase):
         self.apply(text)
         self.matches(text)
 
-    def test_a_file_that_ends_before_the_selector_gets_a_warning(self):
+    def test_a_file_that_ends_before_the_selector_does_not_spread_the_service(self):
         self.apply(deployment("shop", WORKERS))
-        warning = "without `select` it is also installed on hub"
-        self.assertIn(warning, self.dry_run(deployment("shop")))
-        self.assertNotIn("without `select`", self.dry_run(deployment("shop", 'select = { nodes = ["*"] }')))
-        self.assertIn(warning, " ".join(json.loads(self.ran_apply(deployment("shop"), "--yes", "-o", "json").stdout)["warnings"]))
-        self.assertNotIn("without `select`", self.dry_run(deployment("shop", version="two")))
+        with self.nothing_written():
+            self.assertIn("its entry has no `select`", self.apply(deployment("shop"), code=REMAINS))
+        self.apply(deployment("shop", 'select = { nodes = ["*"] }'))
+        self.assertEqual(len(self.versions()), 3)
+        self.dry_run(deployment("shop", version="two"))
 
 
 if __name__ == "__main__":

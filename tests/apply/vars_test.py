@@ -124,7 +124,7 @@ class Variables(ApplyCase):
         self.hub.run("var", "set", "HOST=refused", "--label", "team=shop", "--force", code=REMAINS)
         self.assertIn("shop on web has not applied it", self.check(host(TEAM, "refused"), code=DIFFERS))
 
-        self.apply("vars.HOST = []\n[deployments]", "--prune")
+        self.apply("vars.HOST = []\n[deployments]", "--prune", "--accept", "outage:shop")
         self.assertEqual(self.exported()["vars"], {})
 
 
@@ -140,6 +140,7 @@ class Moved(ApplyCase):
     def test_a_secret_follows_its_service_to_another_machine_and_then_to_a_label(self):
         def file(selector, machine):
             deployed = f'[deployments.shop]\nfolder = "shop"\nselect.nodes = ["{machine}"]\nhealthy_for_ms = 0\n'
+            deployed += 'accept = ["removal"]\n'
             return host(selector, None) + deployed
         for name, content in SHOP.items():
             self.write(f"shop/{name}", content)

@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace p2p;
   const Result<Value> body = json::parse({reinterpret_cast<const char*>(data), size});
   if (!body) return 0;
-  (void)read_clearances(*body);
+  (void)read_clearances(*body, {.claims = {{"a"}}});
   if (const Result<ServiceReport> report = ServiceReport::parse(*body)) (void)report->unready_reason();
   const Result<ReservationRequest> request = ReservationRequest::read(*body);
   if (!request) return 0;
@@ -21,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                             "c"};
   const Clearances decided =
       Reservations().decide("a", *request, copies, Reservations::Authority::writer, {});
-  const Clearances read = read_clearances(clearances_value(decided)).value();
+  const Clearances read = read_clearances(clearances_value(decided), *request).value();
   for (const MachineClaim& claim : request->claims)
     if (!read.contains(claim.node)) std::abort();
   return 0;

@@ -108,7 +108,7 @@ class Programs(MachinesTest):
 
     def drain(self, machine):
         self.addCleanup(self.admin, f"resume {machine.name}")
-        self.admin(f"drain {machine.name} --wait --keep-available --timeout 5m --yes")
+        self.admin(f"drain {machine.name} --wait --timeout 5m --yes")
 
     def assert_finished(self, machine, service, requests):
         """Since the requests began, it was asked to stop once, and has had all the time that it needs."""

@@ -29,7 +29,7 @@ class BackupConflicts(BackupCase):
             self.assertNotIn("service enable db", self.ctl.ran("status").stdout)
             plan = self.ctl.ran("deploy", "db", "--node", "db1", "--dry-run")
             self.assertNotRegex(plan.stdout + plan.stderr, "disabled|service enable")
-            drain = self.ctl.ran("drain", "db1", "--keep-available")
+            drain = self.ctl.ran("drain", "db1")
             self.assertNotEqual(drain.returncode, 0, drain)
             self.assertIn("no ready copy remains", drain.stderr)
             client.communicate(timeout=60)

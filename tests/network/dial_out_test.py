@@ -171,7 +171,7 @@ class Administration(HubCase):
         net.dial("edge1")
         net["dmz1"].stop()
         self.assertIn("this node is a hub", net["dmz1"].run("worker", "--hub", "10.78.0.2:443", code=2))
-        net.ctl.run("hub", "rm", "dmz1", "--force", code=7)
+        net.ctl.run("hub", "rm", "dmz1", "--accept", "cluster:dmz1", code=7)
         net.nft(net.router, "add chain ip nat pre { type nat hook prerouting priority -100; }; "
                             f"add rule ip nat pre tcp dport 443 dnat to {net['web1'].address}")
         net.nft(net["web1"].space, HUB_RULES)

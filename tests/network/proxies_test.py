@@ -184,7 +184,7 @@ class RefusedReload(NetworkCase):
         said = self.exits(7, "var", "set", "COLOUR=green", "--batch", "100%", *self.options)
         self.assertRegex(said, "error: the change is stored, .*shop works, but proxies on ctl .*no new workers")
         self.assertEqual((self.colour(), request(NGINX)["status"]), ("green", 502))
-        self.assertIn("a proxy still sends requests to web1", self.exits(7, "drain", "web1"))
+        self.assertIn("a proxy still sends requests to web1", self.exits(7, "drain", "web1", "--accept", "outage:shop"))
         self.deploy("edge", {"repaired": ""}, 0, "--node", "ctl", "--healthy-for", "0s")
         until(lambda: request(NGINX)["status"] == 200, ctl.text, 30)
 

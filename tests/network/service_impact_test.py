@@ -1,4 +1,4 @@
-"""Commands that stop copies of a deployed service say so, and refuse with --keep-available."""
+"""Commands that stop copies of a deployed service say so, and are refused if they take the last one without --accept."""
 
 import json
 import signal
@@ -55,21 +55,23 @@ class ServiceImpact(HubCase):
         self.wait_for_service()
 
     def refuse(self) -> None:
-        for command in ("label edge env=test", "forget edge --remove", "forget dmz1 --remove --yes", "hub rm dmz1 --force",
-                        "service disable till --node edge"):
-            self.warns(OUTAGE + "; nothing was changed", command + " --keep-available", 1)
+        for command in ("drain edge", "label edge env=test", "forget edge --remove", "forget dmz1 --remove --accept cluster:dmz1",
+                        "hub rm dmz1 --force"):
+            for option in "--yes", "--dry-run", "--keep-available --accept outage:other":
+                self.warns(OUTAGE + "; repeat with --accept outage:shop", f"{command} {option}", 1)
+        self.warns(OUTAGE + "; nothing was changed", "service disable till --node edge --keep-available", 1)
         self.assertIn(OUTAGE, self.net["edge"].run("service", "disable", "till", "--keep-available", code=1))
-        self.warns(OUTAGE, "hub rm dmz1", 1)
-        self.assertNotIn("warnings", self.ctl.json("label", "edge", "team=a", "--keep-available"))
+        self.warns("repeat with --accept cluster:dmz1,outage:shop", "hub rm dmz1", 1)
+        self.assertNotIn("warnings", self.ctl.json("label", "edge", "team=a"))
 
     def warn_before_asking(self) -> None:
         ctl = self.ctl
-        self.assertEqual(ctl.json("forget", "dmz1", "--remove", "--dry-run")["service_losses"], [
+        self.assertEqual(ctl.json("forget", "dmz1", "--remove", "--dry-run", "--accept", "cluster,outage")["service_losses"], [
             {"service": "shop", "effect": "stops", "nodes": ["edge"], "remaining": 0, "outage": True, "text": OUTAGE}])
         key = ctl.run("user", "add", "ann", "--role", "admin", "--api-key", "-q")
         status, output = ctl.tool(None, "context", "add", "prod", "--coord", ctl.at, "--token-stdin", "--protected", text=key)
         self.assertEqual(status, 0, output)
-        for text, command in ((OUTAGE, "label edge env-"), (OUTAGE, "service disable till --node edge"),
+        for text, command in ((OUTAGE, "label edge env- --accept outage"), (OUTAGE, "service disable till --node edge"),
                               (IRREPLACEABLE, "user rm eve"), (IRREPLACEABLE, f"allow rm {self.rule}")):
             self.warns(text, command + " --context prod", 2)
         ctl.run("context", "rm", "prod")
@@ -78,12 +80,9 @@ class ServiceImpact(HubCase):
         self.assertIn("edge", ctl.run("call", "till.where"))
 
     def plan_runbooks(self) -> None:
-        for saved, given, expected in (("--keep-available", (), "keep_available"), ("--ignore-services", (), "ignore_services"),
-                                       ("--ignore-services", ("--keep-available",), "keep_available")):
-            self.ctl.run("runbook", "set", "boot", "--reboot", "--node", "ctl", saved)
-            plan = self.ctl.json("run", "--runbook", "boot", "--dry-run", *given)
-            self.assertEqual(plan.keys() & {"keep_available", "ignore_services"}, {expected})
-        self.warns(OUTAGE, "reboot --node edge --dry-run", 0)
+        self.warns("repeat with --accept outage:shop", "reboot --node edge --dry-run", 1)
+        self.ctl.run("runbook", "set", "boot", "--reboot", "--node", "edge", "--accept", "outage:shop")
+        self.warns(OUTAGE, "run --runbook boot --dry-run", 0)
 
     def carry_out(self) -> None:
         disabled = self.ctl.ran("service", "disable", "till", "--node", "edge", "-o", "json")
@@ -91,7 +90,8 @@ class ServiceImpact(HubCase):
         self.assertEqual((disabled.returncode, json.loads(disabled.stdout)["results"][0]["result"]["status"]), (0, "stopped"))
         self.ctl.run("service", "enable", "till", "--node", "edge")
         self.wait_for_service()
-        self.warns(OUTAGE, "label edge env=test", 0)
+        self.warns(OUTAGE, "label edge env=test --accept outage:shop", 0)
+        self.assertIn("outage:shop", self.ctl.run("audit", "--action", "node.label", "-o", "json"))
         # The removed copy still responds for a moment, so a call does not show that it has been placed again.
         placed = lambda: "edge" in self.ctl.ran_json("deploy", "ls")["deployments"][0]["select"]["nodes"]
         until(lambda: not placed(), self.ctl.text)
@@ -105,9 +105,9 @@ class ServiceImpact(HubCase):
         self.net["edge"].node.send_signal(signal.SIGSTOP)
         self.addCleanup(self.net["edge"].stop, signal.SIGKILL)
         began = time.monotonic()
-        self.warns("edge: no response", "forget edge --remove --dry-run", 0)
+        self.warns("edge: no response", "forget edge --remove --dry-run --accept outage", 0)
         self.assertLess(time.monotonic() - began, 2)
-        self.warns(OUTAGE, "forget edge --remove", 0, 7)
+        self.warns(OUTAGE, "forget edge --remove --accept outage", 0, 7)
 
 
 if __name__ == "__main__":

@@ -150,7 +150,7 @@ class OneCoordinator(HubCase):
         ctl.run("label", "edge", "notes=yes")
         deploy(ctl, "--label", "notes=yes")
         ctl.run("label", "web", "notes=yes")
-        ctl.run("label", "edge", "notes-")
+        ctl.run("label", "edge", "notes-", "--accept", "outage:notes")
         results: list[Any] = []
 
         def has_moved() -> bool:

@@ -7,20 +7,21 @@ from testbed.wire import until
 
 
 class Stranded(HubCase):
-    def test_a_needed_hub_is_removed_only_after_confirmation_and_its_records_are_reported_missing(self) -> None:
+    def test_a_needed_hub_is_removed_only_if_that_is_accepted_and_its_records_are_reported_missing(self) -> None:
         net = self.enterContext(hub_cluster(edges=("edge1",)))
         net.dial("edge1")
         ctl, warning = net.ctl, "dmz1 is the only hub of edge1"
         self.assertIn(warning, ctl.ran("token", "join", "--replace", "dmz1").stderr)
         self.assertIn("still a member", ctl.run("forget", "dmz1", "--dry-run", code=1))
-        preview = ctl.ran("forget", "dmz1", "--remove", "--dry-run")
+        preview = ctl.ran("forget", "dmz1", "--remove", "--dry-run", "--accept", "cluster")
         self.assertEqual(preview.returncode, 0, preview.stderr)
         self.assertRegex(preview.stderr, "audit records.*recordings.*p2p_admin backup")
-        self.assertRegex(ctl.run("forget", "dmz1", "--remove", code=2), f"(?s){warning}.*--yes")
+        self.assertRegex(ctl.run("forget", "dmz1", "--remove", "--yes", code=1), f"{warning}; repeat with --accept cluster:dmz1")
         until(lambda: net.answers(ctl, "edge1"), ctl.text)
         self.assertNotIn("retired", ctl.ran("audit").stderr)
 
-        self.assertEqual(ctl.ran_json("forget", "dmz1", "--remove", "--yes")["hub_loss"]["stranded"], ["edge1"])
+        removed = ctl.ran_json("forget", "dmz1", "--remove", "--accept", "cluster:dmz1")
+        self.assertEqual(removed["hub_loss"]["stranded"], ["edge1"])
         self.assertEqual(ctl.json("hub", "ls")["hubs"], [])
         until(lambda: "no hub left for edge1" in ctl.ran("status").stdout, lambda: ctl.ran("status").stdout)
         self.assertIn("are missing: dmz1 (removed 20", ctl.ran("audit", "--since", "1h").stderr)

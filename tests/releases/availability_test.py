@@ -24,10 +24,10 @@ class OldWorker(Cluster, NetworkCase):
 
     def test_its_copy_moves_and_the_plan_says_what_cannot_be_checked(self):
         self.assert_exit(self.deploy("shop", "one", "--copies", "1", "--node", "web"))
-        plan = self.hub.ran("reboot", "--node", "web", "--dry-run")
+        plan = self.hub.ran("reboot", "--node", "web", "--dry-run", "--accept", "outage")
         self.assertIn("web: the health and stores of services cannot be checked", plan.stdout + plan.stderr)
         self.assertIn("shop: no ready copy remains without web", plan.stdout + plan.stderr)
-        self.assertIn("earlier release", self.hub.run("drain", "web", "--keep-available", code=1))
+        self.assertIn("repeat with --accept outage:shop", self.hub.run("drain", "web", code=1))
         self.assert_exit(self.deploy("shop", "one", "--role", "worker"))
         self.assertIn("shop is now on db", self.hub.run("drain", "web"))
         self.assertEqual(result(self.db, "shop.version"), "one")
@@ -49,12 +49,12 @@ class OldWorker(Cluster, NetworkCase):
 class OldWriter(Cluster, NetworkCase):
     coordinator_program, other_program = OLD, NEW
 
-    def test_keep_available_and_dry_runs_are_not_passed_to_a_writer_that_would_ignore_them(self):
+    def test_acceptances_and_dry_runs_are_not_passed_to_a_writer_that_would_ignore_them(self):
         for machine in (self.laptop, self.extra):
             token = self.hub.run("token", "join", "--coordinator", "-q").strip()
             machine.start("coordinator", "--coord", self.hub.at, "--join-token", token)
         until(lambda: self.extra.ran("label", "db", "env=prod", "--yes").returncode == 0, self.extra.text, 90)
-        refused = self.extra.run("label", "db", "env=lab", "--yes", "--keep-available", code=1)
+        refused = self.extra.run("label", "db", "env=lab", "--yes", "--accept", "outage", code=1)
         self.assertIn("the writer hub runs an earlier release", refused)
         self.refuses_dry_runs()
         self.assertEqual(rows(self.hub)["db"]["labels"], {"env": "prod"})

@@ -21,7 +21,7 @@ class Maintenance {
   /// Asks the nodes about their copies, which takes a few seconds if one does not respond. Without services, `done` runs
   /// inside the call.
   virtual void survey(std::move_only_function<void(const Availability&)> done) = 0;
-  /// Asks the writer, and decides here with a warning if there is none. Claims lapse unless they are repeated every few
+  /// Asks the writer, and decides here if there is none. Claims lapse unless they are repeated every few
   /// seconds. `done` runs later, with a clearance for each claim.
   virtual void reserve(const ReservationRequest& request, std::function<void(const Clearances&)> done) = 0;
 

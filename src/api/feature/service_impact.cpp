@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include "feature/maintenance.hpp"
 #include "model/documents/fields.hpp"
 #include "service_layer/change_route.hpp"
@@ -43,20 +40,23 @@ Array loss_rows(const ServiceImpact& impact) {
   return rows;
 }
 
-/// A copy that would move counts as lost, because the change is not undone if its replacement fails.
-bool takes_last_copy(const ServiceLoss& loss) { return stops_copies(loss) && loss.remaining == 0; }
-
-Result<void> check_stays_available(const ServiceImpact& impact, const Clearance& clearance) {
-  const auto refusal = [&](const std::string& why, const char* hint) {
-    return fail(Errc::conflict, why + "; nothing was changed",
-                Value{{"reason", "keep_available"}, {"service_losses", loss_rows(impact)}, {"hint", hint}});
-  };
-  if (std::ranges::any_of(impact.losses, &takes_last_copy))
-    return refusal(fmt::to_string(fmt::join(impact.warnings, "; ")),
-                   "first add a copy, or move it with `p2p_admin drain NODE`; or omit --keep-available");
-  if (clearance.verdict != Clearance::Verdict::granted)
-    return refusal(clearance.obstacle, "try again later, or omit --keep-available");
-  return {};
+/// Without the writer's permission, every service that loses a copy is at risk.
+Result<void> check_impact_accepted(const ImpactQuestion& question, const ServiceImpact& impact,
+                                   const Clearance& clearance) {
+  if (question.is_plan) return {};
+  Risks risks = question.risks;
+  for (const ServiceLoss& loss : impact.losses) {
+    if (loss.takes_last_copy())
+      risks.push_back(loss.risk());
+    else if (stops_copies(loss) && clearance.verdict != Clearance::Verdict::granted &&
+             clearance.risks.empty())
+      risks.push_back({Risk::Kind::outage, loss.service, clearance.obstacle});
+  }
+  for (const Risk& risk : clearance.risks)
+    if (std::ranges::count(risks, risk.name(), &Risk::name) == 0) risks.push_back(risk);
+  Result<void> accepted = question.options.accept.check(risks);
+  if (!accepted) accepted.error().with("service_losses", loss_rows(impact));
+  return accepted;
 }
 
 /// The writer also knows the copies that other work is about to stop.
@@ -85,12 +85,24 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
       known_ = std::move(placed);
       return conclude();
     }
-    if (is_hurried()) after(longest_urgent_survey, &Assessment::conclude_early);
+    if (question_.is_urgent) after(longest_urgent_survey, &Assessment::conclude_early);
     maintenance_.survey([self = shared_from_this()](const Availability& now) { self->on_survey(now); });
   }
 
  private:
-  [[nodiscard]] bool is_hurried() const { return question_.is_urgent && !question_.options.keeps_available; }
+  /// Whether nothing that the machines or the writer could say would refuse an urgent change.
+  [[nodiscard]] bool is_hurried() const {
+    const auto is_accepted = [this](const ServiceLoss& loss) {
+      return question_.options.accept.covers(Risk::Kind::outage, loss.service);
+    };
+    return question_.is_urgent &&
+           (question_.is_plan ||
+            std::ranges::all_of(losses_of(with_all_copies_ready(known_), question_.change), is_accepted));
+  }
+
+  [[nodiscard]] bool has_unaccepted_outage() const {
+    return !question_.options.accept.check(last_copy_risks(losses_of(known_, question_.change)));
+  }
 
   void after(std::chrono::milliseconds pause, void (Assessment::*step)()) {
     node_.loop.post_at(node_.clock.now() + pause,
@@ -100,10 +112,11 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   /// Also for copies that are not ready, since they may become so.
   [[nodiscard]] ReservationRequest reservation(bool has_begun) const {
     ReservationRequest request{.job = "of " + node_.facts.node_id,
-                               .keeps_available = question_.options.keeps_available,
+                               .accept = question_.options.accept,
                                .is_one_batch = true,
                                .is_change = true};
     if (question_.options.is_dry_run || question_.is_plan) return request;
+    const bool insists = is_hurried();
     std::map<std::string, std::vector<std::string>> stopped;  // by node
     for (const ServiceLoss& loss : losses_of(with_all_copies_ready(known_), question_.change))
       for (const std::string& id : loss.nodes) stopped[id].push_back(loss.service);
@@ -111,18 +124,18 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
       request.claims.push_back({.node = id,
                                 .kind = MachineClaim::Kind::restart,
                                 .has_begun = has_begun,
-                                .insists = is_hurried(),
+                                .insists = insists,
                                 .services = services});
     return request;
   }
 
   void on_survey(const Availability& now) {
-    if (!done_) return;
+    if (!done_ || is_surveyed_) return;
     known_ = now;
     is_surveyed_ = true;
-    const bool is_refused = question_.options.keeps_available &&
-                            std::ranges::any_of(losses_of(now, question_.change), &takes_last_copy);
-    if (is_refused || reservation(false).claims.empty()) return conclude();
+    if (has_unaccepted_outage() || !question_.options.accept.check(question_.risks) ||
+        reservation(false).claims.empty())
+      return conclude();
     const std::string unanswered =
         "the copies could not be reserved in time, so other work may stop the remaining ones";
     clearance_ = {.verdict = Clearance::Verdict::pending, .obstacle = unanswered, .warnings = {unanswered}};
@@ -150,7 +163,8 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
   void conclude_early() {
     if (is_surveyed_) return;
     known_ = maintenance_.availability(began_);
-    conclude();
+    if (is_hurried()) return conclude();
+    if (!has_unaccepted_outage()) on_survey(Availability(known_));
   }
 
   void conclude() {
@@ -160,8 +174,8 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
     if (node_.peers.revocations().is_revoked(*options.by))
       return respond(fail(Errc::unauthenticated, "revoked"));
     ServiceImpact impact = impact_of(known_, question_.change, clearance_);
-    if (auto kept = check_stays_available(impact, clearance_); !kept && options.keeps_available)
-      return respond(fail(kept.error()));
+    if (auto accepted = check_impact_accepted(question_, impact, clearance_); !accepted)
+      return respond(fail(accepted.error()));
     if (!question_.remark.empty())
       for (const ServiceLoss& loss : losses_of(with_all_copies_ready(known_), question_.change))
         impact.warnings.push_back(loss.service + ": " + question_.remark);
@@ -188,25 +202,31 @@ constexpr std::array service_impact_fields{
     computed<&loss_rows>("service_losses").schema("ServiceLosses").omit_empty(),
     field<&ServiceImpact::warnings>("warnings").omit_empty()};
 
-bool is_impact_flag_set(const Query& query, std::string_view name) {
-  return query.get(name) == "1" || query.get(name) == "true";
-}
-
 Result<void> check_impact_flags(const Query& query) {
   for (const char* name : {"dry_run", "keep_available"})
     if (query.has(name) && !is_impact_flag_set(query, name) && query.get(name) != "0" &&
         query.get(name) != "false")
       return fail(Errc::invalid_request, std::string(name) + ": expected true or false");
-  return {};
+  const Result<Acceptance> accepted = Acceptance::parse(query.all("accept"));
+  return accepted ? Result<void>() : fail(accepted.error());
 }
 
 ImpactOptions impact_options_in(const Query& query, const Request& request) {
-  return {is_impact_flag_set(query, "dry_run"), is_impact_flag_set(query, "keep_available"), request.caller};
+  return {is_impact_flag_set(query, "dry_run"), Acceptance::parse(query.all("accept")).value_or(Acceptance()),
+          request.caller};
 }
 
 }  // namespace
 
 constinit const DocumentType ServiceImpact::document = document_type<ServiceImpact>(service_impact_fields);
+
+bool is_impact_flag_set(const Query& query, std::string_view name) {
+  return query.get(name) == "1" || query.get(name) == "true";
+}
+
+void record_acceptance(const Acceptance& accepted, AuditEvent& event) {
+  if (!accepted.empty()) event.params.set("accept", accepted.to_value());
+}
 
 std::optional<ImpactOptions> ImpactOptions::read(ApiContext& api, const Request& request,
                                                  HttpExchange& exchange) {
@@ -219,7 +239,9 @@ std::optional<ImpactOptions> ImpactOptions::read(ApiContext& api, const Request&
 }
 
 Result<void> ImpactOptions::prepare(ChangeCall& call) {
-  call.is_dry_run = of(call).is_dry_run;
+  const ImpactOptions options = of(call);
+  call.is_dry_run = options.is_dry_run;
+  record_acceptance(options.accept, call.event);
   return check_impact_flags(call.query);
 }
 

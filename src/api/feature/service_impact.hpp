@@ -14,14 +14,19 @@ namespace p2p {
 class ChangeCall;
 class Maintenance;
 
+[[nodiscard]] bool is_impact_flag_set(const Query& query, std::string_view name);
+/// Adds the member `accept` to the parameters of an audit record, unless nothing is accepted.
+void record_acceptance(const Acceptance& accepted, AuditEvent& event);
+
 struct ImpactOptions {
-  bool is_dry_run = false, keeps_available = false;
+  bool is_dry_run = false;
+  Acceptance accept{};
   CallerPtr by{};
 
-  /// From the query parameters `dry_run` and `keep_available`. If one is invalid, it responds and returns nothing.
+  /// From the query parameters `dry_run` and `accept`. If one is invalid, it responds and returns nothing.
   [[nodiscard]] static std::optional<ImpactOptions> read(ApiContext& api, const Request& request,
                                                          HttpExchange& exchange);
-  /// The same for a change_route. `prepare` checks them and marks a dry run; the handler then gets them from `of`.
+  /// The same for a change_route. `prepare` checks and records them; the handler then gets them from `of`.
   [[nodiscard]] static Result<void> prepare(ChangeCall& call);
   [[nodiscard]] static ImpactOptions of(const ChangeCall& call);
 };
@@ -29,15 +34,16 @@ struct ImpactOptions {
 struct ImpactQuestion {
   Disruption change{};
   ImpactOptions options{};
-  /// The change revokes access, so it uses what is known about machines that are slow to respond, unless the user has asked
-  /// for `keep_available`.
+  /// The change revokes access, so it does not wait for machines that are slow to respond, unless their reports could
+  /// spare it a refusal.
   bool is_urgent = false;
-  bool is_plan = false;  ///< nothing will be changed, as in a dry run
+  bool is_plan = false;  ///< nothing will be changed, and nothing is refused
   std::string remark{};  ///< a warning for each service that has a copy, ready or not, among the stopped ones
+  Risks risks{};         ///< those of the change besides outages
 };
 
-/// Runs `proceed`, also for a dry run, and adds `service_losses`, `warnings` and `dry_run` to its result. With
-/// `keep_available`, a change that leaves no ready copy alone is a conflict instead. If the change stops no copy, no machine
+/// Runs `proceed`, also for a dry run, and adds `service_losses`, `warnings` and `dry_run` to its result. A
+/// change that leaves a service no ready copy is refused unless that is accepted. If the change stops no copy, no machine
 /// is asked, and `proceed` runs inside this call. Otherwise the writer reserves the copies until `proceed` has responded.
 void assess_impact(const NodeContext& node, Maintenance& maintenance, ImpactQuestion question, NodeDone done,
                    std::move_only_function<void(const ServiceImpact&, NodeDone)> proceed);

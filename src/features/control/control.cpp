@@ -44,10 +44,11 @@ class ControlFeature final : public Feature {
             {.row = [&node] { return row_with_moves(node); },
              .row_of = [&node](const ClusterMember& member) { return node.view.row_of(member); },
              .running = [&node] { return node.view.running_calls(); },
-             .set_drained =
-                 [&node](bool is_so, OutagePolicy policy) {
-                   is_so ? node.drain->drain_after_moves({policy}) : node.drain->set_drained(false);
+             .drain =
+                 [&node](const Acceptance& accepted) {
+                   node.drain->drain_after_moves({.accept = accepted, .is_lasting = true});
                  },
+             .resume = [&node] { return node.drain->resume(); },
              .forget = [&node](std::string id,
                                auto done) { node.inventory->forget_machine(std::move(id), std::move(done)); },
              .unlisted = [&node](const std::string& id) { return node.inventory->unlisted_machine(id); },

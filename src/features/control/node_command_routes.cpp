@@ -39,9 +39,10 @@ void run_for_user(NodeCommands& commands, ApiContext& api, const Request& reques
     return commands.run(node, command_request,
                         [command = command_request.command, respond = responder(api, request, exchange)](
                             Result<Value> row) { respond(with_drain_preview(command, std::move(row))); });
+  AuditEvent event = make_audit_event(request, node_action(command_request.command), node.substr(0, 128));
+  record_acceptance(command_request.accept, event);
   api.node.audit().run_recorded(
-      make_audit_event(request, node_action(command_request.command), node.substr(0, 128)),
-      [&](NodeDone done) { commands.run(node, command_request, std::move(done)); },
+      event, [&](NodeDone done) { commands.run(node, command_request, std::move(done)); },
       responder(api, request, exchange));
 }
 
@@ -50,9 +51,8 @@ void drain(NodeCommands& commands, ApiContext& api, const Request& request, Http
   if (!query) return;
   const auto options = ImpactOptions::read(api, request, exchange);
   if (!options) return;
-  NodeCommandRequest command_request{.command = NodeCommand::drain,
-                                     .keeps_available = options->keeps_available,
-                                     .is_dry_run = options->is_dry_run};
+  NodeCommandRequest command_request{
+      .command = NodeCommand::drain, .accept = options->accept, .is_dry_run = options->is_dry_run};
   if (query->has("wait")) {
     const auto wait = read_duration(query->get("wait"));
     if (!wait || std::chrono::nanoseconds(*wait) > longest_wait)
@@ -87,16 +87,17 @@ void drain_for_peer(const NodeContext& node, NodeCommands& commands, const PeerC
                       "refused a malformed drain or resume request from another node: expected the fields "
                       "draining, wait_ms and actor; check that both nodes run the same release"));
   const NodeCommand command = draining.as_bool() ? NodeCommand::drain : NodeCommand::resume;
-  const Result<AuditEvent> event = forwarded_event(call, node_action(command), node.facts.node_id);
+  Result<AuditEvent> event = forwarded_event(call, node_action(command), node.facts.node_id);
   if (!event) return reply(fail(event.error()));
   const NodeCommandRequest request{command, std::chrono::milliseconds(wait.as_int()), event->caller,
-                                   call.body["keep_available"] == Value(true)};
+                                   acceptance_in_order(call.body)};
+  if (call.body.find("accept") != nullptr) record_acceptance(request.accept, *event);
   node.audit.run_recorded(
       *event, [&](NodeDone done) { commands.run(node.facts.node_id, request, std::move(done)); },
       [reply = std::move(reply)](Result<Value> row) mutable {
         // An error between nodes would lose its reason.
-        if (!row && row.error().detail()["reason"] == Value("keep_available"))
-          return reply(Value{{"refusal", row.error().message()}});
+        if (!row && row.error().detail()["reason"] == Value("risk"))
+          return reply(Value{{"refusal", row.error().message()}, {"detail", row.error().detail()}});
         reply(std::move(row));
       });
 }
@@ -108,12 +109,13 @@ void add_node_command_routes(NodeContext& node, NodeCommands& commands) {
   // clang-format off
   node.add_routes({
       {.verb = "POST", .pattern = "/admin/nodes/{id}/drain", .handler = bound(&drain, commands),
-       .policy = {.min_role = Role::operator_, .scope = "admin:nodes"}, .query = {"wait", "keep_available", "dry_run"},
+       .policy = {.min_role = Role::operator_, .scope = "admin:nodes"}, .query = {"wait", "accept", "keep_available", "dry_run"},
        .accepts_idempotency_key = true,
        .doc = {.id = "drainNode", .tag = "Administration",
                .summary = "Drain a node, so that it accepts no new calls",
                .description = "Calls that are already running continue; `running_calls` in the response counts them. "
-                              "A node with `copies` accepts calls until their replacements are ready.",
+                              "A node with `copies` accepts calls until their replacements are ready. "
+                              "It stays drained until it is resumed, also across restarts.",
                .response = "Node",
                .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable,
                           Errc::audit_unavailable}}},

@@ -1,5 +1,7 @@
 #include "control/node_commands.hpp"
 
+#include <algorithm>
+
 #include "fleet/left_data.hpp"
 #include "model/absent_machines.hpp"
 #include "model/protocol_level.hpp"
@@ -10,21 +12,37 @@ namespace p2p {
 namespace {
 
 constexpr std::chrono::milliseconds idle_poll_interval{20};  // how often to check whether calls still run
-constexpr std::chrono::seconds gossip_wait{3};     // tags change at most once a second, and gossip needs time
-constexpr std::chrono::seconds request_margin{5};  // added to the time that the other node may wait
+constexpr std::chrono::seconds gossip_wait{3};  // tags change at most once a second, and gossip needs time
+/// Added to the time that the other node may wait. It first asks for reports, and then the writer.
+constexpr std::chrono::seconds request_margin{10};
 constexpr std::chrono::seconds time_for_writer{4};
 /// A client that repeats its request within this time learns that the drain was refused, and does not start another.
 constexpr std::chrono::seconds time_for_refusal{60};
 
-std::unexpected<Error> refused_drain(std::string message) {
-  return fail(Errc::conflict, std::move(message), Value{{"reason", "keep_available"}});
+/// The outages that draining `id` would cause. The drain waits for a copy that is starting elsewhere, so the writer judges
+/// such a service later.
+Risks foreseen_outages(Availability now, const std::string& id) {
+  std::erase_if(now.services, [&](const ServiceCopies& service) {
+    return std::ranges::any_of(service.copies, [&](const KnownCopy& copy) {
+      return copy.node != id && !copy.is_drained &&
+             (copy.state == KnownCopy::State::starting || copy.state == KnownCopy::State::unheard);
+    });
+  });
+  return outage_risks(losses_of(now, {.drained = {id}}));
+}
+
+/// `row`: the response of another node. Release 1.5.0 does not say which services it means.
+Error drain_refusal_in(const Value& row) {
+  const std::string& message = row["refusal"].as_string();
+  if (const Value& detail = row["detail"]; detail.is_object()) return {Errc::conflict, message, detail};
+  const Risk risk{.text = message.substr(0, message.find("; fix that, or omit"))};
+  return Acceptance().check({risk}).error();
 }
 
 /// The row that another node returned, as this node shows it.
 Result<Value> row_from(const std::string& id, Result<Value> row) {
   if (!row) return row;
-  if (const Value& refusal = (*row)["refusal"]; refusal.is_string())
-    return refused_drain(refusal.as_string());
+  if (std::as_const(*row)["refusal"].is_string()) return fail(drain_refusal_in(*row));
   if ((*row)["node_id"] != Value(id)) return fail(Errc::unavailable, id + " sent an invalid response");
   return std::move(row->set("self", false));
 }
@@ -64,7 +82,7 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
                          " only takes part in gossip (a Serf agent, for example)",
                      Value{{"hint", "p2p_admin nodes"}}));
   if (request.command == NodeCommand::drain && member != nullptr &&
-      (request.is_dry_run || (!is_self && member->level() < readiness_level)))
+      (request.is_dry_run || (!is_self && member->level() < safe_defaults_level)))
     return drain_with_forecast(*member, request, std::move(done));
   if (request.is_dry_run && member != nullptr) return done(preview_resume(*member));
   if (request.is_dry_run) return done(fail(Errc::unavailable, id + " is still starting; try again shortly"));
@@ -74,19 +92,18 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
 Result<Value> NodeCommands::preview_resume(const ClusterMember& member) const {
   if (member.is_self) return to_response(node_.row());
   if (!member.is_living())
-    return fail(Errc::node_unreachable, member.id + " is off; a node accepts calls again when it starts");
+    return fail(Errc::node_unreachable, member.id + " is off; start it, and then resume it");
   return to_response(NodeDetail{.row = node_.row_of(member)});
 }
 
-/// For a dry run, and for a node whose release does not ask the writer itself.
+/// For a dry run, and for a node whose release cannot tell accepted outages from others.
 void NodeCommands::drain_with_forecast(const ClusterMember& member, const NodeCommandRequest& request,
                                        Done done) {
-  if (request.keeps_available && !member.is_self && member.level() < readiness_level)
-    return done(fail(Errc::conflict, member.id + " runs an earlier release, which cannot follow "
-                                                 "--keep-available; upgrade it, or omit the option"));
   node_.survey([this, id = member.id, row = node_.row_of(member), request = request,
                 until = loop_.clock().now() + request.wait,
                 done = std::move(done)](const Availability& now) mutable {
+    if (auto accepted = request.accept.check(foreseen_outages(now, id)); !accepted)
+      return done(fail(accepted.error()));
     const Disruption change{.drained = {id}};
     Array losses;
     for (const ServiceLoss& loss : losses_of(now, change)) losses.push_back(loss.to_value());
@@ -105,16 +122,42 @@ void NodeCommands::drain_with_forecast(const ClusterMember& member, const NodeCo
 }
 
 void NodeCommands::run_here(const NodeCommandRequest& request, Done done) {
-  const bool drain = request.command == NodeCommand::drain;
+  if (request.command == NodeCommand::drain) return drain_here(request, std::move(done));
+  if (auto resumed = node_.resume(); !resumed) return done(fail(resumed.error()));
+  ++resumes_;
+  finish_idle([](const IdleWaiter&) { return true; });
+  done(own_outcome());
+}
+
+/// A new drain that is sure to be refused is refused before any copy moves.
+void NodeCommands::drain_here(const NodeCommandRequest& request, Done done) {
   const Instant now = loop_.clock().now();
   const bool is_repeated = now - std::exchange(asked_at_, now) < time_for_refusal;
-  if (request.keeps_available && is_repeated && !node_.drain_status().refusal.empty())
-    return done(own_outcome());
-  node_.set_drained(drain, request.keeps_available ? OutagePolicy::refuse : OutagePolicy::avoid);
-  if (!drain) finish_idle([](const IdleWaiter&) { return true; });
+  if (const std::optional<Error> refusal = node_.drain_status().refusal; refusal && is_repeated) {
+    const Risks risks = refused_risks(*refusal);
+    if (risks.empty() || !request.accept.check(risks)) return done(own_outcome());
+  }
+  if (node_.is_moving() || node_.row().row.state == "draining" || request.accept.covers(Risk::Kind::outage))
+    return begin_drain(request, std::move(done));
+  node_.survey([this, request = request, until = now + request.wait, resumes = resumes_,
+                done = std::move(done)](const Availability& copies) mutable {
+    if (stopped_) return done(fail(Errc::conflict, peers_.self() + " is stopping"));
+    if (resumes != resumes_) return done(fail(Errc::conflict, peers_.self() + " was resumed meanwhile"));
+    if (auto accepted = request.accept.check(foreseen_outages(copies, peers_.self())); !accepted)
+      return done(fail(accepted.error()));
+    if (request.wait.count() > 0)
+      request.wait = std::max(std::chrono::ceil<std::chrono::milliseconds>(until - loop_.clock().now()),
+                              std::chrono::milliseconds(1));
+    begin_drain(request, std::move(done));
+  });
+}
+
+void NodeCommands::begin_drain(const NodeCommandRequest& request, Done done) {
+  const Instant now = loop_.clock().now();
+  node_.drain(request.accept);
   IdleWaiter wait{now + request.wait, request.wait.count() > 0 ? now : now + time_for_writer,
                   std::move(done)};
-  if (!drain || is_over(wait)) return wait.done(own_outcome());
+  if (is_over(wait)) return wait.done(own_outcome());
   idle_waiters_.push_back(std::move(wait));
   if (idle_timer_ == 0)
     idle_timer_ = loop_.post_at(loop_.clock().now() + idle_poll_interval, [this] { check_idle(); });
@@ -142,14 +185,23 @@ bool NodeCommands::is_over(const IdleWaiter& wait) const {
   const Instant now = loop_.clock().now();
   const NodeDrain::DrainStatus status = node_.drain_status();
   if (status.is_asking && status.waits_for.empty() && now < wait.until_answered) return false;
-  return !status.refusal.empty() || wait.until <= now || (node_.running() == 0 && !node_.is_moving());
+  return status.refusal.has_value() || wait.until <= now || (node_.running() == 0 && !node_.is_moving());
 }
 
 Result<Value> NodeCommands::own_outcome() {
-  if (const std::string refusal = node_.drain_status().refusal; !refusal.empty()) {
+  const NodeDrain::DrainStatus status = node_.drain_status();
+  if (status.refusal) {
     asked_at_ = loop_.clock().now() - time_for_refusal;
-    return refused_drain(peers_.self() + " was not drained: " + refusal);
+    return fail(
+        Errc::conflict, peers_.self() + " was not drained: " + status.refusal->message(),
+        Value{{"reason", "risk"},
+              {"risks", status.refusal->detail()["risks"].is_array() ? status.refusal->detail()["risks"]
+                                                                     : Value::array()}});
   }
+  if (!status.unsaved.empty() && !node_.is_moving())
+    return fail(Errc::unavailable,
+                peers_.self() + " is drained, but a restart would end that: " + status.unsaved,
+                Value{{"partly_done", true}});
   NodeDetail detail = node_.row();
   detail.running_calls = node_.running();
   return to_response(detail);
@@ -159,7 +211,7 @@ void NodeCommands::forward(const std::string& id, const NodeCommandRequest& requ
   const bool drain = request.command == NodeCommand::drain;
   Value order{
       {"draining", drain}, {"wait_ms", request.wait.count()}, {"actor", forwarded_actor(*request.by)}};
-  if (request.keeps_available) order.set("keep_available", true);
+  if (drain) add_acceptance_to_order(request.accept, order);
   const std::uint64_t number = next_id_++;
   forwarded_.emplace(number, ForwardedCommand{id, std::move(done)});
   peers_.request(

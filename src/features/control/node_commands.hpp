@@ -39,7 +39,7 @@ struct NodeCommandRequest {
   NodeCommand command = NodeCommand::drain;
   std::chrono::milliseconds wait{0};  ///< how long to wait at most until no call runs there
   CallerPtr by{};
-  bool keeps_available = false;  ///< of a drain
+  Acceptance accept{};  ///< of a drain
   bool is_dry_run = false;
 };
 
@@ -55,8 +55,9 @@ class NodeCommands {
     std::function<NodeDetail()> row;                      ///< this node's row of /cluster/nodes
     std::function<NodeRow(const ClusterMember&)> row_of;  ///< the row of any member
     std::function<std::uint64_t()> running;               ///< number of running calls
-    std::function<void(bool, OutagePolicy)> set_drained;  ///< refuse new calls, or accept them again
-    std::function<void(std::string, Forgotten)> forget;   ///< through gossip
+    std::function<void(const Acceptance&)> drain;  ///< starts a lasting drain, or joins the present one
+    std::function<Result<void>()> resume;
+    std::function<void(std::string, Forgotten)> forget;  ///< through gossip
     /// A machine that has this name without being listed, because it has not come online. May be empty.
     std::function<std::optional<ClusterMember>(const std::string&)> unlisted = {};
     std::function<bool()> is_moving = [] { return false; };  ///< whether copies are still leaving this node
@@ -79,7 +80,7 @@ class NodeCommands {
   ~NodeCommands();
 
   /// `done` gets the node's row with `running_calls`, perhaps inside this call, or an error: node_not_found; conflict when
-  /// the node is stopping; or why it cannot be reached.
+  /// the node is stopping, or for an outage that is not accepted; or why it cannot be reached.
   void run(const std::string& id, const NodeCommandRequest& request, Done done);
   /// Deletes the record of a node that is dead or has left; conflict for any other.
   void forget(const std::string& id, std::move_only_function<void(Result<NodeDetail>)> done,
@@ -108,6 +109,8 @@ class NodeCommands {
   };
 
   void run_here(const NodeCommandRequest& request, Done done);
+  void drain_here(const NodeCommandRequest& request, Done done);
+  void begin_drain(const NodeCommandRequest& request, Done done);
   void drain_with_forecast(const ClusterMember& member, const NodeCommandRequest& request, Done done);
   [[nodiscard]] Result<Value> preview_resume(const ClusterMember& member) const;
   void forward(const std::string& id, const NodeCommandRequest& request, Done done);
@@ -129,6 +132,7 @@ class NodeCommands {
   std::map<std::uint64_t, GossipWaiter> gossip_waiters_;  // done on another node, but not visible here yet
   std::uint64_t next_id_ = 1;
   Instant asked_at_{};  // to drain this node
+  std::uint64_t resumes_ = 0;
   bool stopped_ = false;
 };
 

@@ -30,7 +30,11 @@ class NodeCommandsTest : public testing::Test {
     };
     functions.row_of = [](const ClusterMember& member) { return NodeRow{.id = member.id}; };
     functions.running = [this] { return running_; };
-    functions.set_drained = [this](bool drained, OutagePolicy) { drained_ = drained; };
+    functions.drain = [this](const Acceptance&) { drained_ = true; };
+    functions.resume = [this] {
+      drained_ = false;
+      return Result<void>();
+    };
     functions.forget = [this](std::string id, NodeCommands::Forgotten done) {
       forgotten_.push_back(std::move(id));
       done(may_forget_);

@@ -8,7 +8,9 @@
 #include <fmt/ranges.h>
 
 #include "control/control.hpp"
+#include "feature/maintenance.hpp"
 #include "feature/service_impact.hpp"
+#include "fleet/completion.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
 #include "model/rights.hpp"
@@ -150,28 +152,53 @@ void run_on_nodes(ControlContext& node, ServiceAction action, const AuditEvent& 
                        {.node = id, .body = order, .purpose = "service " + event.object}, std::move(done));
   };
   fan_out(node.loop, std::move(nodes), Peers::request_rules, run,
-          [respond = std::move(respond)](std::vector<FanOutRow> rows) mutable {
+          [completion = Completion(node.view.known_nodes()),
+           respond = std::move(respond)](std::vector<FanOutRow> rows) mutable {
+            for (const FanOutRow& row : rows) completion.add(row.node, row.outcome);
             Value results = Value::array();
             for (FanOutRow& row : rows) results.push_back(row.take_value());
-            respond(Value{{"results", std::move(results)},
-                          {"success_count", std::ranges::count_if(rows, &FanOutRow::ok)},
-                          {"total_count", rows.size()}});
+            Value response{{"results", std::move(results)},
+                           {"success_count", std::ranges::count_if(rows, &FanOutRow::ok)},
+                           {"total_count", rows.size()}};
+            completion.report_in(response);
+            respond(std::move(response));
           });
 }
 
 using RunCommand = std::function<void(NodeDone)>;
 
+/// Without a selector only this node's copy would stop, and the user would take the service for disabled.
+Result<void> check_only_copy(const ControlContext& node, const std::string& service) {
+  std::size_t count = 0;
+  for (const ServiceCopies& deployed : node.maintenance->availability({}).services)
+    if (deployed.service == service || deployed.names.contains(service)) count = deployed.copies.size();
+  if (count < 2) return {};
+  return fail(
+      Errc::invalid_params,
+      fmt::format("{} has {} copies; choose those to disable with --node NODE, or all with --node '*'",
+                  service, count),
+      Value{{"reason", "selector_required"}});
+}
+
+/// The user has asked for the outage by name, so it is refused only with `keeps_available`.
 void disable_service(ControlContext& node, const AuditEvent& event, const std::vector<std::string>& ids,
-                     const ImpactOptions& options, const RunCommand& run, const Responder& respond) {
+                     ImpactOptions options, bool keeps_available, const RunCommand& run,
+                     const Responder& respond) {
   if (auto allowed = check_may_command(node, ids); !allowed) return respond(fail(allowed.error()));
+  if (!keeps_available) options.accept.add(Risk::Kind::outage);
   ImpactQuestion question{
       .change = {.stopped = {ids.begin(), ids.end()}, .service = event.object},
       .options = options,
       .remark = "a disabled copy is not replaced; start it again with `p2p_admin service enable`"};
-  const auto record_refusal = [&node, event, options, respond](Result<Value> result) {
-    if (result || options.is_dry_run || result.error().detail()["reason"] != Value("keep_available"))
-      return respond(result);
-    node.audit.record_outcome(event, std::move(result), respond);
+  const auto record_refusal = [&node, event, options, respond](const Result<Value>& result) {
+    const Risks risks = result ? Risks() : refused_risks(result.error());
+    if (risks.empty()) return respond(result);
+    const Result<Value> refusal = fail(Errc::conflict, risks.front().text + "; nothing was changed",
+                                       Value{{"reason", "keep_available"},
+                                             {"service_losses", result.error().detail()["service_losses"]},
+                                             {"hint", "first add a copy, or omit --keep-available"}});
+    if (options.is_dry_run) return respond(refusal);
+    node.audit.record_outcome(event, refusal, respond);
   };
   assess_impact(node, *node.maintenance, std::move(question), record_refusal,
                 [run](const ServiceImpact&, NodeDone done) { run(std::move(done)); });
@@ -213,7 +240,9 @@ void run_command(ControlContext& node, ApiContext& api, const Request& request, 
     send(with_preview(result, preview));
   };
   if (Action != ServiceAction::disable) return run(respond);
-  disable_service(node, event, ids, *options, run, respond);
+  if (auto clear = is_here ? check_only_copy(node, event.object) : Result<void>(); !clear)
+    return respond(fail(clear.error()));
+  disable_service(node, event, ids, *options, is_impact_flag_set(*query, "keep_available"), run, respond);
 }
 
 void run_for_peer(ControlContext& node, bool is_dry_run, const PeerCall& call, NodeDone reply) {

@@ -120,26 +120,24 @@ void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
   addition->done(result);
 }
 
-void Hubs::remove(const std::string& id, bool is_forced, const ImpactOptions& options, const Preview& preview,
-                  Removed done) {
+void Hubs::remove(const std::string& id, const ImpactOptions& options, const Preview& preview, Removed done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
   reserve_impact(node_, *node_.maintenance,
-                 {.change = {.stopped = {loss.stranded.begin(), loss.stranded.end()}}, .options = options},
-                 std::bind_front(&Hubs::remove_now, this, id, is_forced, preview, std::move(done)));
+                 {.change = {.stopped = {loss.stranded.begin(), loss.stranded.end()}},
+                  .options = options,
+                  .risks = loss.risks()},
+                 std::bind_front(&Hubs::remove_now, this, id, options.accept, preview, std::move(done)));
 }
 
-void Hubs::remove_now(const std::string& id, bool is_forced, const Preview& preview, const Removed& done,
-                      const AssessedImpact& assessed) {
+void Hubs::remove_now(const std::string& id, const Acceptance& accepted, const Preview& preview,
+                      const Removed& done, const AssessedImpact& assessed) {
   if (!assessed) return done(fail(assessed.error()));
   const ServiceImpact& impact = **assessed;
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
-  if (auto spare = check_hub_removal(*parts_.table(), *node_.peers.machines(), id); !spare && !is_forced) {
-    if (!impact.warnings.empty())
-      spare.error().with("cause", fmt::to_string(fmt::join(impact.warnings, "; ")));
-    return done(fail(spare.error()));
-  }
+  // Another hub may have been removed meanwhile.
   const HubLoss loss = HubLoss::of({id}, *parts_.table(), *node_.peers.machines());
+  if (auto allowed = accepted.check(loss.risks()); !allowed) return done(fail(allowed.error()));
   const Edit edit = [&id](AccessTable& table) { return table.remove_hub(id); };
   if (preview) {
     if (auto possible = preview_hub(id, edit, *preview); !possible) return done(fail(possible.error()));

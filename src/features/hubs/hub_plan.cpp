@@ -84,11 +84,4 @@ Result<void> check_hub_candidate(const ClusterView& view, const std::string& id)
   return {};
 }
 
-Result<void> check_hub_removal(const AccessTable& table, const ClusterView& view, const std::string& id) {
-  const HubLoss loss = HubLoss::of({id}, table, view);
-  if (loss.stranded.empty()) return {};
-  return fail(Errc::conflict, loss.text() + "; nothing was changed",
-              Value{{"hint", "add another hub first, or use --force to cut those machines off"}});
-}
-
 }  // namespace p2p

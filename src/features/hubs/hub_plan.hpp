@@ -28,8 +28,5 @@ namespace p2p {
 [[nodiscard]] AccessTable::Hub requested_hub(const std::string& id, const AddHubRequest& request);
 /// Whether the node `id` can become a hub. `view` includes the machines that are off.
 [[nodiscard]] Result<void> check_hub_candidate(const ClusterView& view, const std::string& id);
-/// conflict when machines would lose their only hub.
-[[nodiscard]] Result<void> check_hub_removal(const AccessTable& table, const ClusterView& view,
-                                             const std::string& id);
 
 }  // namespace p2p

@@ -37,7 +37,7 @@ struct HubPlan : testing::Test {
     return verdict(check_hub_candidate(ClusterView(members), id));
   }
   std::string removing(const std::string& id) const {
-    return verdict(check_hub_removal(table, ClusterView(members), id));
+    return verdict(Acceptance().check(HubLoss::of({id}, table, ClusterView(members)).risks()));
   }
 };
 

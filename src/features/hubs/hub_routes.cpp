@@ -40,8 +40,10 @@ void add_hub(Hubs& hubs, const RouteChange<AddHubRequest, AddedHub>& change) {
 void remove_hub(Hubs& hubs, const RouteChange<RemoveHubRequest, RemovedHub>& change) {
   change.call().event.params = to_request(change.body());
   const Preview preview = preview_of(change.call());
-  hubs.remove(hub_in_path(change.call()), change.body().is_forced, ImpactOptions::of(change.call()), preview,
-              recording_hub(change, preview));
+  ImpactOptions options = ImpactOptions::of(change.call());
+  if (change.body().is_forced) options.accept.add(Risk::Kind::cluster);
+  record_acceptance(options.accept, change.call().event);
+  hubs.remove(hub_in_path(change.call()), options, preview, recording_hub(change, preview));
 }
 
 }  // namespace
@@ -73,7 +75,7 @@ void add_hub_routes(HubsContext& node, Hubs& hubs) {
           "hub.add", std::bind_front(&add_hub, std::ref(hubs)))),
       change_route<RemoveHubRequest, RemovedHub>(
           {.verb = "POST", .pattern = "/admin/hubs/{id}/remove", .policy = policies::manage_nodes,
-           .query = {"dry_run", "keep_available"}, .needs_writer = true,
+           .query = {"dry_run", "accept", "keep_available"}, .needs_writer = true,
            .doc = {.id = "removeHub", .tag = "Cluster", .summary = "Let a node stop being a hub",
                    .errors = {Errc::not_found, Errc::conflict, Errc::unavailable}}},
           "hub.remove", std::bind_front(&remove_hub, std::ref(hubs)),

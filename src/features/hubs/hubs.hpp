@@ -37,9 +37,8 @@ class Hubs final : public Feature {
   [[nodiscard]] Value list() const;
   /// A node that cannot listen does not become a hub.
   void add(const std::string& id, const AddHubRequest& request, const Preview& preview, Added done);
-  /// Unless `is_forced`, conflict when machines would lose their only hub.
-  void remove(const std::string& id, bool is_forced, const ImpactOptions& options, const Preview& preview,
-              Removed done);
+  /// It is a risk if machines would lose their only hub.
+  void remove(const std::string& id, const ImpactOptions& options, const Preview& preview, Removed done);
   void report_listening(NodeDone done);
 
   void tick() override { follow_table(); }
@@ -61,8 +60,8 @@ class Hubs final : public Feature {
 
   void follow_table();
   [[nodiscard]] Result<void> check_may_change() const;
-  void remove_now(const std::string& id, bool is_forced, const Preview& preview, const Removed& done,
-                  const AssessedImpact& assessed);
+  void remove_now(const std::string& id, const Acceptance& accepted, const Preview& preview,
+                  const Removed& done, const AssessedImpact& assessed);
   [[nodiscard]] Result<void> preview_hub(const std::string& id, const Edit& edit,
                                          Differences& differences) const;
   void check_listening(const AdditionPtr& addition);

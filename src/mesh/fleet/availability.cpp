@@ -98,6 +98,20 @@ std::vector<ServiceLoss> losses_of(const Availability& now, const Disruption& ch
   return losses;
 }
 
+Risks outage_risks(const std::vector<ServiceLoss>& losses) {
+  Risks risks;
+  for (const ServiceLoss& loss : losses)
+    if (loss.is_outage()) risks.push_back(loss.risk());
+  return risks;
+}
+
+Risks last_copy_risks(const std::vector<ServiceLoss>& losses) {
+  Risks risks;
+  for (const ServiceLoss& loss : losses)
+    if (loss.takes_last_copy()) risks.push_back(loss.risk());
+  return risks;
+}
+
 std::vector<std::string> doubts_about(const Availability& now, const std::vector<ServiceLoss>& losses) {
   std::set<std::string> older, silent;
   for (const ServiceCopies& service : now.services) {

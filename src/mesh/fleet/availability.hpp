@@ -16,6 +16,7 @@
 
 #include "bridge/node_selector.hpp"
 #include "model/failover.hpp"
+#include "model/risk.hpp"
 #include "model/token_origin.hpp"
 
 namespace p2p {
@@ -97,14 +98,22 @@ struct ServiceLoss {
   [[nodiscard]] bool is_outage() const noexcept {
     return remaining == 0 && (effect == Effect::stops || effect == Effect::loses_lease);
   }
+  /// For a change that is not undone if a replacement fails, so that a copy which would move counts as lost.
+  [[nodiscard]] bool takes_last_copy() const noexcept { return remaining == 0 && !nodes.empty(); }
   /// "shop: no ready copy remains without web-1"
   [[nodiscard]] std::string text() const;
+  /// outage:SERVICE, described by `text`.
+  [[nodiscard]] Risk risk() const { return {Risk::Kind::outage, service, text()}; }
   /// {"service", "effect", "nodes", "remaining", "outage", "text"}
   [[nodiscard]] Value to_value() const;
 };
 
 /// A copy that is starting, or whose state is unknown, can be lost but never remains.
 [[nodiscard]] std::vector<ServiceLoss> losses_of(const Availability& now, const Disruption& change);
+/// The losses that are outages. A copy that can move first is none.
+[[nodiscard]] Risks outage_risks(const std::vector<ServiceLoss>& losses);
+/// The same for a change of labels or tags, or a removal, which does not wait for a replacement.
+[[nodiscard]] Risks last_copy_risks(const std::vector<ServiceLoss>& losses);
 /// What is not known about the copies of the services in `losses`.
 [[nodiscard]] std::vector<std::string> doubts_about(const Availability& now,
                                                     const std::vector<ServiceLoss>& losses);

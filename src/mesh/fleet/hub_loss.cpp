@@ -41,6 +41,13 @@ std::string HubLoss::text() const {
   return stranded.empty() ? line + " that no machine depends on" : line;
 }
 
+Risks HubLoss::risks() const {
+  Risks all;
+  if (stranded.empty() && disconnected.empty()) return all;
+  for (const std::string& hub : hubs) all.push_back({Risk::Kind::cluster, hub, text()});
+  return all;
+}
+
 void HubLoss::add_to(Value& response) const {
   if (hubs.empty()) return;
   response.set("hub_loss", to_response(*this));

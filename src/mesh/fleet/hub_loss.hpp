@@ -8,6 +8,7 @@
 
 #include "auth/access_table.hpp"
 #include "cluster/cluster_view.hpp"
+#include "model/risk.hpp"
 
 namespace p2p {
 
@@ -23,6 +24,8 @@ struct HubLoss {
 
   /// "dmz1 is the only hub of edge1, edge2"; empty without `hubs`.
   [[nodiscard]] std::string text() const;
+  /// cluster:HUB for each hub, if machines have no other one, or may have none.
+  [[nodiscard]] Risks risks() const;
   /// Adds the member `hub_loss` if there are `hubs`.
   void add_to(Value& response) const;
   /// For the member `hub_loss` of a document.

@@ -12,15 +12,14 @@
 
 #include "base/result.hpp"
 #include "base/time/clock.hpp"
+#include "model/risk.hpp"
 
 namespace p2p {
 
-/// How planned work treats the last ready copy of a service.
-enum class OutagePolicy {
-  avoid,   ///< it waits while that may help, and then continues with a warning
-  refuse,  ///< --keep-available
-  ignore   ///< --ignore-services: it only warns
-};
+/// The member `accept` of a message between nodes. Release 1.5.0 knows only `keep_available`, without which it accepts every
+/// outage.
+[[nodiscard]] Acceptance acceptance_in_order(const Value& order);
+void add_acceptance_to_order(const Acceptance& accepted, Value& order);
 
 struct MachineClaim {
   enum class Kind {
@@ -34,7 +33,7 @@ struct MachineClaim {
   Kind kind = Kind::drain;
   std::vector<std::string> dependants{};  ///< other nodes that go down with it
   bool has_begun = false;
-  bool insists = false;                 ///< it has waited long enough
+  bool insists = false;                 ///< it has waited long enough for services whose outage is accepted
   std::vector<std::string> services{};  ///< of a change: those whose copies it stops
 };
 
@@ -42,7 +41,7 @@ struct MachineClaim {
 struct ReservationRequest {
   std::string job{};  ///< empty: the drain of the node that asks
   std::vector<MachineClaim> claims{};
-  bool keeps_available = false;
+  Acceptance accept{};        ///< a claim that causes any other outage is not granted
   bool is_one_batch = false;  ///< the job's machines do not wait for each other
   bool has_stopped = false;   ///< the job starts no further machines
   /// A command such as `service disable` claims single copies. It replaces no claims; its own lapse after a few seconds.
@@ -67,28 +66,30 @@ struct Clearance {
   /// For each service that belongs on the machine, why it is not ready; empty if it is.
   std::map<std::string, std::string> services{};
   std::set<std::string> last_copies{};  ///< for a change: the services that it leaves no ready copy
+  Risks risks{};  ///< the outages that hold the claim back, and that the request has not accepted
 };
 
 using Clearances = std::map<std::string, Clearance>;  ///< by node
 [[nodiscard]] Value clearances_value(const Clearances& clearances);
-[[nodiscard]] Result<Clearances> read_clearances(const Value& value);
+/// A writer of release 1.5.0 cannot tell the accepted outages of `request` from others, so that is done here.
+[[nodiscard]] Result<Clearances> read_clearances(const Value& value, const ReservationRequest& request);
 
 /// Bounds one machine's wait for its clearance.
 class ClearanceWait {
  public:
   static constexpr std::chrono::seconds longest_blocked{30};
 
-  ClearanceWait(OutagePolicy policy, std::chrono::milliseconds limit, Instant now)
-      : policy_(policy), deadline_(now + limit), hopeful_at_(now) {}
+  /// With `is_impatient`, it does not wait for services whose outage is accepted.
+  ClearanceWait(std::chrono::milliseconds limit, Instant now, bool is_impatient = false)
+      : insists_at_(is_impatient ? now : now + limit), deadline_(now + limit), hopeful_at_(now) {}
 
   /// For MachineClaim::insists.
-  [[nodiscard]] bool insists(Instant now) const;
+  [[nodiscard]] bool insists(Instant now) const { return now >= insists_at_; }
   /// Takes a clearance that was not granted. Returns why the work is refused, or nothing if it keeps asking.
-  [[nodiscard]] std::optional<std::string> refusal(const Clearance& clearance, Instant now);
+  [[nodiscard]] std::optional<Error> refusal(const Clearance& clearance, Instant now);
 
  private:
-  OutagePolicy policy_;
-  Instant deadline_, hopeful_at_;
+  Instant insists_at_, deadline_, hopeful_at_;
 };
 
 }  // namespace p2p

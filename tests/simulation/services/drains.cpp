@@ -16,13 +16,15 @@ void Drains::start(Machine& machine) {
   Site& site = world_.site(machine);
   if (host == nullptr || host->is_draining() || site.has_planned_work) return;
   const bool keeps_available = world_.cluster.dice.one_in(3);
-  world_.history.note("> drain " + machine.id + (keeps_available ? " --keep-available" : ""));
+  world_.history.note("> drain " + machine.id + (keeps_available ? "" : " --accept outage"));
   const bool has_exclusive =
       host->ready_process(exclusive_service) != nullptr && world_.is_calm(exclusive_service);
   drains_[machine.id] = {world_.now(), machine.starts, keeps_available, has_exclusive};
   site.has_planned_work = true;
   site.last_copy_taken.clear();
-  host->deploy().drain.drain_after_moves({keeps_available ? OutagePolicy::refuse : OutagePolicy::avoid});
+  NodeDrain::DrainOptions options{.is_lasting = true};
+  if (!keeps_available) options.accept.add(Risk::Kind::outage);
+  host->deploy().drain.drain_after_moves(options);
 }
 
 void Drains::tick() {
@@ -35,27 +37,28 @@ void Drains::tick() {
 }
 
 void Drains::resume_all() {
-  drains_.clear();
+  for (auto& [id, drain] : drains_) drain.resume_at = world_.now();  // also on machines that are off now
   for (const Machine* machine : world_.cluster.members()) {
     world_.site(*machine).has_planned_work = false;
     const Host* const host = world_.host(*machine);
-    if (host != nullptr && host->is_draining()) host->deploy().drain.set_drained(false);
+    if (host != nullptr && host->is_draining()) (void)host->deploy().drain.resume();
   }
 }
 
 bool Drains::follow(Machine& machine, OperatorDrain& drain) {
-  if (machine.node == nullptr || machine.starts != drain.node_start) return true;
   const Host* const host = world_.host(machine);
   if (host == nullptr) return false;
   NodeDrain& node = host->deploy().drain;
-  if (drain.resume_at) {
-    if (world_.now() < *drain.resume_at) return false;
-    node.set_drained(false);
-    return true;
+  if (machine.starts != drain.node_start) {
+    world_.history.count("a node restarted during its drain");
+    world_.site(machine).last_copy_taken.clear();
+    drain.node_start = machine.starts;
+    if (!drain.resume_at) drain.resume_at = world_.now() + world_.cluster.dice.between(1s, 40s);
   }
+  if (drain.resume_at) return world_.now() >= *drain.resume_at && node.resume().has_value();
   const NodeDrain::DrainStatus status = node.drain_status();
-  if (!status.refusal.empty()) {
-    world_.history.note("> the drain of " + machine.id + " is refused: " + status.refusal);
+  if (status.refusal) {
+    world_.history.note("> the drain of " + machine.id + " is refused: " + status.refusal->message());
     world_.history.count("a drain was refused");
     return true;
   }

@@ -34,15 +34,16 @@ void RestartJobs::start() {
   JobSpec spec{.work = RebootJob(),
                .batch = dice.pick<Batch>({{1}, {50, true}, {100, true}}),
                .max_failures = Batch{0},
-               .timeout = job_timeout,
-               .keeps_available = dice.one_in(3)};
+               .timeout = job_timeout};
+  spec.keeps_available = dice.one_in(3);  // an upgrade would accept outages by itself
+  if (!spec.keeps_available) spec.accept.add(Risk::Kind::outage);
   if (dice.one_in(2)) spec.work = UpgradeJob{.healthy_for = 0s, .timeout = job_timeout, .is_prepared = true};
   JobRecord job = plan_job(std::move(spec), ids, machines_of(*writer));
   job.id = std::to_string(++last_job_);
   spread_copies(job, writer->deploy().maintenance.availability({}));
   world_.history.note(fmt::format("> job {}: {} {} --batch {}{}", job.id, kind_of(job.spec).name(),
                                   fmt::join(job.node_ids(), " "), job.batch_size(),
-                                  job.spec.keeps_available ? " --keep-available" : ""));
+                                  job.spec.accept.empty() ? "" : " --accept outage"));
   runs_.emplace_back(std::move(job));
 }
 
@@ -161,7 +162,7 @@ void RestartJobs::finish_turn(Run& run, std::size_t index, const CommandEnd& end
     world_.history.count(traits_of(run.job.spec).reboots ? "a machine was rebooted" : "a node was upgraded");
   else
     world_.history.count("a planned restart failed");
-  check_planned_work(world_, machine, is_done && node.warnings.empty(), run.job.spec.keeps_available);
+  check_planned_work(world_, machine, is_done && node.warnings.empty(), run.job.spec.accept.empty());
   if (is_done) check_return(machine, run.turns.at(index));
   world_.site(machine).has_planned_work = false;
   run.turns.erase(index);

@@ -142,7 +142,7 @@ void check_planned_work(World& world, const Machine& machine, bool is_plain_succ
   if (is_plain_success || keeps_available)
     world.history.fail(
         fmt::format("work on {} took the last ready copy of {} {}", machine.id, service,
-                    keeps_available ? "despite --keep-available" : "and reported plain success"));
+                    keeps_available ? "although that was not accepted" : "and reported plain success"));
 }
 
 /// The machines themselves list an unhealthy copy, and the copies of a service that was deployed without a number.

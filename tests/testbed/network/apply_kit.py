@@ -52,6 +52,7 @@ class Applying:
     """Needs `net`, and `user`: the machine that runs the commands."""
 
     maxDiff = None
+    ACCEPT: tuple[str, ...] = ()  # options for every run, in tests that move and remove services at will
 
     def write(self, name, content):
         path = self.user.home / name
@@ -66,7 +67,7 @@ class Applying:
     def ran_apply(self, text, *options):
         """Whatever its exit status."""
         self.write(FILE, file_bytes(text))
-        return self.user.ran("apply", FILE, *options)
+        return self.user.ran("apply", FILE, *self.ACCEPT, *options)
 
     def printed(self, ran, code):
         self.assertEqual(ran.returncode, code, f"\n{ran.stdout}\n{ran.stderr}")

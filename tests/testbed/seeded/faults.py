@@ -68,9 +68,10 @@ def stalled_disk(world: World, host: Host, chance: Random) -> Iterator[None]:
 
 def drain(world: World, host: Host, chance: Random) -> Iterator[None]:
     path = f"/admin/nodes/{host.name}"
-    host.request("POST", f"{path}/drain")
+    accepted = chance.choice(("", "&accept=outage"))
+    host.request("POST", f"{path}/drain?wait=0s{accepted}")
     yield
-    copies = host.request("POST", f"{path}/drain?wait=8s").json.get("copies", ())
+    copies = host.request("POST", f"{path}/drain?wait=8s{accepted}").json.get("copies", ())
     moved = [row["service"] for row in copies if row["state"] == "moved"]
     world.ledger.saw(Seen.DRAINED, moved)
     if "counter" in moved:

@@ -111,9 +111,11 @@ class Forwarding : public std::enable_shared_from_this<Forwarding> {
   [[nodiscard]] Result<void> check_writer_knows_query() const {
     const ClusterViewPtr view = api_.node.peers().members();
     const ClusterMember* const writer = view->find(writer_);
-    if (writer != nullptr && writer->level() >= forwarded_dry_run_level) return {};
+    if (writer != nullptr && writer->level() >= safe_defaults_level) return {};
     const Result<Query> query = Query::parse(copy_.request.http.query, copy_.request.route->query);
     if (!query) return fail(query.error());
+    if (query->has("accept")) return fail(writer_lacks("accept"));
+    if (writer != nullptr && writer->level() >= forwarded_dry_run_level) return {};
     if (query->has("dry_run") && !copy_.request.http.query.contains("dry_run"))
       return fail(writer_lacks("dry_run"));
     if (writer != nullptr && writer->level() >= readiness_level) return {};

@@ -220,6 +220,7 @@ void change_labels(AccessContext& node, InventorySync* inventory,
                    const RouteChange<LabelRequest, LabelResponse>& change) {
   if (auto allowed = node.leadership.check_may_write(); !allowed) return change.done(fail(allowed.error()));
   change.call().event.params = to_request(change.body());
+  record_acceptance(ImpactOptions::of(change.call()).accept, change.call().event);
   const Preview preview = preview_of(change.call());
   LabelChanges changes{
       .record = [&params = change.call().event.params](const Differences& made) { made.record_in(params); }};
@@ -243,7 +244,10 @@ Result<BatchStart> read_label_batch(AccessContext& node, InventorySync* inventor
     for (const std::string& id : request->nodes) part.objects.push_back("machine " + id);
   }
   return BatchStart([&node, inventory, changes, parts, &call](const BatchDone& done) {
-    for (BatchPart& part : parts) part.event.params = part.body;
+    for (BatchPart& part : parts) {
+      part.event.params = part.body;
+      record_acceptance(ImpactOptions::of(call).accept, part.event);
+    }
     const Preview preview = preview_of(call);
     assess_labels(node, *inventory, changes, ImpactOptions::of(call), preview,
                   [preview, done](Result<LabelResponse> made) {
@@ -273,7 +277,7 @@ void add_label_routes(AccessContext& node, InventorySync* inventory) {
   node.add_routes({
       checked_first(writes, change_route<LabelRequest, LabelResponse>(
         {.verb = "POST", .pattern = "/admin/labels",
-         .policy = policies::reviewable(policies::manage_nodes), .query = {"dry_run", "keep_available", "if_match"}, .needs_writer = true,
+         .policy = policies::reviewable(policies::manage_nodes), .query = {"dry_run", "accept", "keep_available", "if_match"}, .needs_writer = true,
          .doc = {.id = "changeLabels", .tag = "Administration", .summary = "Set and remove labels of machines",
                  .description = "The change applies to all machines in `nodes`, or to none if it is refused for one of "
                                 "them. `GET /cluster/nodes` shows the labels.",
@@ -282,7 +286,7 @@ void add_label_routes(AccessContext& node, InventorySync* inventory) {
         "node.label", std::bind_front(&change_labels, std::ref(node), inventory), &prepare_labels)),
       checked_first(writes, batch_route(
         {.verb = "POST", .pattern = "/batch/labels",
-         .policy = policies::manage_nodes, .query = {"dry_run", "keep_available"}, .needs_writer = true,
+         .policy = policies::manage_nodes, .query = {"dry_run", "accept", "keep_available"}, .needs_writer = true,
          .doc = {.id = "changeManyLabels", .tag = "Administration", .summary = "Give machines different labels, all or none",
                  .description = "The parts are requests to `/admin/labels` for different machines.",
                  .example = R"({"parts": [{"path": "/admin/labels", "if_match": "44136fa355b3678a1146ad16f7e8649e", "body": {"nodes": ["web-3"], "set": {"env": "prod"}}}]})",

@@ -92,10 +92,10 @@ std::vector<Route> removal_routes(const AccessContext& node, AccessControl* cont
   // clang-format off
   return {
       {.verb = "POST", .pattern = "/admin/removal-plan", .handler = std::bind_front(&plan_removal, std::cref(node), control),
-       .policy = policies::manage_nodes, .query = {"keep_available"},
+       .policy = policies::manage_nodes, .query = {"accept", "keep_available"},
        .reads_dry_run = true,
        .doc = {.id = "planRemoval", .tag = "Access", .summary = "Show which services, hubs and records would leave with some machines",
-               .description = "Changes nothing.",
+               .description = "Changes nothing, and refuses no risk.",
                .body = R"({"type": "object", "required": ["nodes"],
                  "properties": {"nodes": {"type": "array", "items": {"type": "string"}}}})",
                .example = R"({"nodes": ["dmz1"]})",
@@ -106,7 +106,7 @@ std::vector<Route> removal_routes(const AccessContext& node, AccessControl* cont
                  "secrets_to_replace": {"type": "array", "items": {"type": "string"}},
                  "records": {"type": "array", "items": {"type": "object",
                  "properties": {"node_id": {"type": "string"}, "message": {"type": "string"}}}}}})",
-               .errors = {Errc::invalid_params, Errc::conflict}}},
+               .errors = {Errc::invalid_params}}},
   };
   // clang-format on
 }

@@ -35,8 +35,10 @@ void revoke_tokens(AccessControl* control, const RouteChange<RevocationRequest, 
 void remove_node(const AccessContext& node, AccessControl* control, const AccessRemoval& change) {
   const std::string id = change.call().event.object;
   const HubLoss loss = HubLoss::of({id}, *control->table(), *node.peers.machines());
-  ImpactQuestion question{
-      .change = {.stopped = {id}}, .options = ImpactOptions::of(change.call()), .is_urgent = true};
+  ImpactQuestion question{.change = {.stopped = {id}},
+                          .options = ImpactOptions::of(change.call()),
+                          .is_urgent = true,
+                          .risks = loss.risks()};
   question.change.stopped.insert(loss.stranded.begin(), loss.stranded.end());
   const Preview preview = preview_of(change.call());
   const ClusterViewPtr machines = node.peers.machines();
@@ -88,7 +90,7 @@ std::vector<Route> access_routes(const AccessContext& node, AccessControl* contr
         "token.revoke", std::bind_front(&revoke_tokens, control))),
       checked_first(needs_users(control), change_route<NoBody, AccessChange>(
         {.verb = "POST", .pattern = "/admin/nodes/{id}/remove",
-         .policy = policies::manage_nodes, .query = {"dry_run", "after_handover", "keep_available"},
+         .policy = policies::manage_nodes, .query = {"dry_run", "after_handover", "accept", "keep_available"},
          .needs_writer = true, .accepts_idempotency_key = true,
          .doc = {.id = "removeNode", .tag = "Access", .summary = "Revoke the certificate of a node",
                  .description = "The node can rejoin only with a new join token.",

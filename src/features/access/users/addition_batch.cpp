@@ -6,6 +6,7 @@
 #include "access/users/rule_plan.hpp"
 #include "access/users/rule_routes.hpp"
 #include "access/users/rule_texts.hpp"
+#include "bridge/selector_checks.hpp"
 #include "model/documents/fields.hpp"
 #include "service_layer/batch_route.hpp"
 
@@ -73,6 +74,7 @@ class AdditionBatch : public std::enable_shared_from_this<AdditionBatch> {
   }
 
   Result<void> read_rule(BatchPart& part) {
+    if (auto valid = check_nodes_and_labels(part.body); !valid) return valid;
     const Result<RuleRequest> request = part.read<RuleRequest>("/admin/rules");
     if (!request) return fail(request.error());
     if (const Result<Rule> rule = checked_rule(request->rule); !rule) return fail(rule.error());

@@ -5,7 +5,7 @@
 namespace p2p {
 
 std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, Instant now) {
-  if (phase_ == Phase::refused) return std::nullopt;
+  if (phase_ == Phase::refused || (phase_ == Phase::beginning && now < paused_until_)) return std::nullopt;
   if (phase_ == Phase::drained && now - drained_at_ > time_for_warnings) status_.warnings.clear();
   bool has_services = false;
   for (const Deployment& deployment : table.deployments) {
@@ -33,9 +33,9 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
   }
   phase_ = Phase::asking;
   status_.is_asking = true;
-  if (!wait_) wait_.emplace(options_.policy, options_.longest_wait, now);
+  if (!wait_) wait_.emplace(options_.longest_wait, now, options_.is_impatient);
   return ReservationRequest{.claims = {{.node = node_.id, .insists = wait_->insists(now)}},
-                            .keeps_available = options_.policy == OutagePolicy::refuse};
+                            .accept = options_.accept};
 }
 
 /// Whether the table still shows how the previous drain has ended.
@@ -56,9 +56,9 @@ void Drain::take(const Clearance& clearance, Instant now) {
   if (clearance.verdict == Clearance::Verdict::granted) {
     finish(now);
     std::ranges::copy(clearance.warnings, std::back_inserter(status_.warnings));
-  } else if (std::optional<std::string> refusal = wait_->refusal(clearance, now)) {
+  } else if (std::optional<Error> refusal = wait_->refusal(clearance, now)) {
     phase_ = Phase::refused;
-    status_ = {.refusal = *std::move(refusal)};
+    status_ = {.refusal = std::move(refusal)};
   } else if (clearance.verdict != Clearance::Verdict::pending) {
     status_.waits_for = clearance.obstacle;
   }
@@ -76,10 +76,14 @@ void Drain::finish(Instant now) {
           " has ended, because the replacement runs the deployed version; it needs no `deploy rollback`");
 }
 
-void Drain::keep_available() {
-  if (options_.policy == OutagePolicy::refuse) return;
-  options_.policy = OutagePolicy::refuse;
-  wait_.reset();
+void Drain::join(const NodeDrain::DrainOptions& more) {
+  options_.accept.add(more.accept);
+  options_.is_lasting = options_.is_lasting || more.is_lasting;
+}
+
+void Drain::pause_until(Instant end) {
+  paused_until_ = end;
+  status_ = {.is_asking = true, .waits_for = node_.id + " has only just started"};
 }
 
 DrainStage Drain::stage(bool runs_calls, Instant now) const {

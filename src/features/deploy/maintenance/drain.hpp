@@ -1,7 +1,7 @@
 // Drain: one drain of this node, from the request until the node is resumed.
 //
 //   beginning ─▶ moving ⇄ asking ─▶ drained
-//                            └────▶ refused     only with OutagePolicy::refuse
+//                            └────▶ refused     if it would cause an outage that is not accepted
 //
 // The node accepts calls while the leader moves its copies. If services remain, it then asks the writer whether they may stop
 // serving.
@@ -29,7 +29,7 @@ class Drain {
     std::function<bool(const std::string& service)> is_removing;
   };
 
-  Drain(Node node, NodeDrain::DrainOptions options) : node_(std::move(node)), options_(options) {}
+  Drain(Node node, NodeDrain::DrainOptions options) : node_(std::move(node)), options_(std::move(options)) {}
 
   /// Call it once a second, and when the table has changed. Returns what to ask the writer.
   [[nodiscard]] std::optional<ReservationRequest> advance(const DeploymentTable& table, Instant now);
@@ -38,10 +38,13 @@ class Drain {
   void finish(Instant now);
   /// The proxies have learnt that the node is drained.
   void note_unlisted(Instant now) { unlisted_at_ = now; }
-  /// A second request may make the drain more careful, but not less.
-  void keep_available();
+  /// A second request adds its acceptances, and may make the drain lasting.
+  void join(const NodeDrain::DrainOptions& more);
+  /// For a drain that its node's restart has interrupted: the copies need time to start and to be reported again.
+  void pause_until(Instant end);
 
   [[nodiscard]] Phase phase() const noexcept { return phase_; }
+  [[nodiscard]] const NodeDrain::DrainOptions& options() const noexcept { return options_; }
   [[nodiscard]] DrainStage stage(bool runs_calls, Instant now) const;
   [[nodiscard]] const NodeDrain::DrainStatus& status() const noexcept { return status_; }
   /// A program that stays on the node, and may still be finishing requests; empty if there is none.
@@ -66,7 +69,7 @@ class Drain {
   NodeDrain::DrainStatus status_;
   std::map<std::string, Leaving> services_;  // whose copies have to leave
   std::optional<ClearanceWait> wait_;
-  Instant drained_at_{};
+  Instant paused_until_{}, drained_at_{};
   std::optional<Instant> unlisted_at_;
 };
 

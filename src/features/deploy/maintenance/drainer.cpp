@@ -8,33 +8,85 @@
 
 namespace p2p {
 
+Drainer::Drainer(DeployContext& node, const DeploymentStore& table, const ServiceKeeper& keeper,
+                 DataWatch& data, Maintenance& maintenance, std::function<void(bool)> refuse_calls)
+    : node_(node),
+      table_(table),
+      keeper_(keeper),
+      data_(data),
+      maintenance_(maintenance),
+      refuse_calls_(std::move(refuse_calls)),
+      file_(node.state, node.home),
+      is_restored_(!file_.saved()) {
+  // The parts of the node that refuse calls do not exist yet.
+  if (!is_restored_) node.loop.post([this] { restore(); });
+}
+
+void Drainer::restore() {
+  constexpr std::chrono::seconds time_for_copies{15};
+  is_restored_ = true;
+  const std::optional<DrainFile::Record> saved = file_.saved();
+  if (!saved || node_.is_stopping) return;
+  Drain& drain = begin_drain({.accept = saved->accept, .is_lasting = true});
+  if (saved->is_complete || drain.phase() == Drain::Phase::drained) return set_drained(true);
+  drain.pause_until(node_.clock.now() + time_for_copies);
+}
+
+bool Drainer::is_lasting() const {
+  return drain_ && drain_->options().is_lasting && drain_->phase() != Drain::Phase::refused;
+}
+
+/// A machine with a full disk can be drained too, so a failure is reported, and the next tick tries again.
+void Drainer::save() {
+  if (!is_restored_) return;
+  std::optional<DrainFile::Record> record;
+  if (is_lasting()) record = {drain_->phase() == Drain::Phase::drained, drain_->options().accept};
+  const Result<void> saved = file_.save(record);
+  unsaved_ = saved ? "" : saved.error().message();
+}
+
 Drain& Drainer::begin_drain(const DrainOptions& options) {
   if (!drain_ || drain_->phase() == Drain::Phase::refused)
     drain_ = std::make_shared<Drain>(
         Drain::Node{node_.facts.node_id, std::bind_front(&ServiceKeeper::report, &keeper_),
                     std::bind_front(&ServiceKeeper::is_removing, &keeper_)},
         options);
+  drain_->join(options);
   return *drain_;
 }
 
 void Drainer::set_drained(bool is_drained) {
-  if (is_drained)
+  if (is_drained) {
     begin_drain({}).finish(node_.clock.now());
-  else if (std::exchange(drain_, nullptr) && maintenance_.has_services())
+    save();
+    refuse_calls_(true);
+  } else if (!is_lasting()) {
+    end_drain();
+  }
+}
+
+Result<void> Drainer::resume() {
+  if (auto deleted = file_.save(std::nullopt); !deleted) return deleted;
+  end_drain();
+  return {};
+}
+
+void Drainer::end_drain() {
+  if (std::exchange(drain_, nullptr) && maintenance_.has_services())
     maintenance_.reserve({}, [](const Clearances&) {});  // its claim would also lapse by itself
-  refuse_calls_(is_drained);
+  refuse_calls_(false);
 }
 
 void Drainer::drain_after_moves(const DrainOptions& options) {
   if (!drain_) data_.refresh(DataWatch::all_services, [] {});
-  Drain& drain = begin_drain(options);
-  if (options.policy == OutagePolicy::refuse) drain.keep_available();
+  begin_drain(options);
   continue_drain();
 }
 
 void Drainer::continue_drain() {
   if (!drain_ || node_.is_stopping) return;
   const std::optional<ReservationRequest> request = drain_->advance(table_.snapshot(), node_.clock.now());
+  save();
   if (drain_->phase() == Drain::Phase::drained) return refuse_calls_after_drain();
   if (!request || asking_drain_.lock() == drain_) return;
   asking_drain_ = drain_;
@@ -42,6 +94,7 @@ void Drainer::continue_drain() {
     if (asked.expired() || node_.is_stopping) return;
     asking_drain_.reset();
     drain_->take(clearances.at(node_.facts.node_id), node_.clock.now());
+    save();
     if (drain_->phase() == Drain::Phase::drained) refuse_calls_after_drain();
   });
 }
@@ -67,6 +120,7 @@ NodeDrain::DrainStatus Drainer::drain_status() const {
     status.is_lingering = true;
     status.waits_for = name + " may still be finishing requests";
   }
+  if (is_lasting()) status.unsaved = unsaved_;
   if (std::string stale = node_.services.program_listings().stale_proxies_text(); !stale.empty())
     status.warnings.push_back(std::move(stale));
   for (const Move& move : moves())

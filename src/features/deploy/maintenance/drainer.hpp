@@ -1,5 +1,6 @@
 // Drainer: drains and resumes this node. It drives the current Drain: it sends its claims to the writer, makes the node refuse
-// calls when the drain is complete, and waits for the proxies to learn of that.
+// calls when the drain is complete, and waits for the proxies to learn of that. An operator's drain is saved, and restored
+// when the node starts.
 //
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it.
@@ -14,6 +15,7 @@
 #include "deploy/data/data_watch.hpp"
 #include "deploy/machine/service_keeper.hpp"
 #include "deploy/maintenance/drain.hpp"
+#include "deploy/maintenance/drain_file.hpp"
 #include "deploy/table/deployment_store.hpp"
 #include "feature/maintenance.hpp"
 #include "feature/node_drain.hpp"
@@ -24,13 +26,7 @@ class Drainer final : public NodeDrain {
  public:
   /// `refuse_calls` makes the node refuse or accept calls.
   Drainer(DeployContext& node, const DeploymentStore& table, const ServiceKeeper& keeper, DataWatch& data,
-          Maintenance& maintenance, std::function<void(bool)> refuse_calls)
-      : node_(node),
-        table_(table),
-        keeper_(keeper),
-        data_(data),
-        maintenance_(maintenance),
-        refuse_calls_(std::move(refuse_calls)) {}
+          Maintenance& maintenance, std::function<void(bool)> refuse_calls);
 
   /// Call it once a second, and after each change of the table.
   void continue_drain();
@@ -38,11 +34,16 @@ class Drainer final : public NodeDrain {
 
   void set_drained(bool is_drained) override;
   void drain_after_moves(const DrainOptions& options) override;
+  [[nodiscard]] Result<void> resume() override;
   [[nodiscard]] DrainStatus drain_status() const override;
   [[nodiscard]] std::vector<Move> moves() const override;
 
  private:
   Drain& begin_drain(const DrainOptions& options);
+  void restore();
+  void save();
+  void end_drain();
+  [[nodiscard]] bool is_lasting() const;
   void refuse_calls_after_drain();
   [[nodiscard]] std::optional<std::string> data_warning(const Move& move) const;
 
@@ -52,6 +53,9 @@ class Drainer final : public NodeDrain {
   DataWatch& data_;
   Maintenance& maintenance_;
   const std::function<void(bool)> refuse_calls_;
+  DrainFile file_;
+  std::string unsaved_;  // why the file does not show the drain
+  bool is_restored_ = true;
   std::shared_ptr<Drain> drain_;          // null unless a drain was requested
   std::weak_ptr<Drain> asking_drain_;     // the drain whose request to the writer is in flight
   std::weak_ptr<Drain> unlisting_drain_;  // the drain for which the proxies were asked

@@ -91,16 +91,18 @@ void ReservationLink::try_paths(std::vector<std::string> paths, const Reservatio
                        [=, this] { try_paths(this->paths(), request, give_up_at, done); });
     return;
   }
-  node_.peers.request(
-      reservation_route, {.node = paths.front(), .body = request.to_value()},
-      [=, this](const Result<Value>& response) {
-        const Result<Clearances> clearances = response ? read_clearances(*response) : fail(response.error());
-        const auto is_answered = [&](const MachineClaim& claim) { return clearances->contains(claim.node); };
-        if (!clearances || !std::ranges::all_of(request.claims, is_answered))
-          return try_paths({paths.begin() + 1, paths.end()}, request, give_up_at, done);
-        last_path_ = paths.front();
-        done(*clearances);
-      });
+  node_.peers.request(reservation_route, {.node = paths.front(), .body = request.to_value()},
+                      [=, this](const Result<Value>& response) {
+                        const Result<Clearances> clearances =
+                            response ? read_clearances(*response, request) : fail(response.error());
+                        const auto is_answered = [&](const MachineClaim& claim) {
+                          return clearances->contains(claim.node);
+                        };
+                        if (!clearances || !std::ranges::all_of(request.claims, is_answered))
+                          return try_paths({paths.begin() + 1, paths.end()}, request, give_up_at, done);
+                        last_path_ = paths.front();
+                        done(*clearances);
+                      });
 }
 
 }  // namespace p2p

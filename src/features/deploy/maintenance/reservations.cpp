@@ -60,21 +60,48 @@ void hold_back(Clearance& clearance, Verdict verdict, std::string obstacle) {
   clearance.obstacle = std::move(obstacle);
 }
 
-void limit_by_authority(Reservations::Authority authority, bool keeps_available, Clearance& clearance) {
+/// The same for an obstacle that protects `service`. Insisting does not overcome it unless that outage is accepted.
+void protect_service(const ReservationRequest& request, const std::string& service, Verdict verdict,
+                     const std::string& obstacle, Clearance& clearance) {
+  hold_back(clearance, verdict, obstacle);
+  if (!request.accept.covers(Risk::Kind::outage, service) &&
+      std::ranges::count(clearance.risks, service, &Risk::subject) == 0)
+    clearance.risks.push_back({Risk::Kind::outage, service, obstacle});
+}
+
+/// `services`: those of which the work stops a copy that may be serving.
+void limit_by_authority(Reservations::Authority authority, const ReservationRequest& request,
+                        const std::vector<std::string>& services, Clearance& clearance) {
   constexpr const char* unreserved =
       "no writer of this release responds, so other jobs and drains may stop the remaining copies of "
       "services at the same time";
-  if (authority == Reservations::Authority::new_writer)
-    hold_back(clearance, Verdict::pending, "the writer has only just started");
-  else if (authority == Reservations::Authority::none && keeps_available)
-    hold_back(clearance, Verdict::blocked, unreserved);
-  else if (authority == Reservations::Authority::none)
-    clearance.warnings.emplace_back(unreserved);
+  constexpr const char* unsettled = "the writer has only just started";
+  if (authority == Reservations::Authority::writer) return;
+  const bool is_new = authority == Reservations::Authority::new_writer;
+  if (is_new) hold_back(clearance, Verdict::pending, unsettled);
+  for (const std::string& service : services)
+    if (!request.accept.covers(Risk::Kind::outage, service))
+      protect_service(request, service, is_new ? Verdict::pending : Verdict::blocked,
+                      is_new ? unsettled : unreserved, clearance);
+  if (!is_new) clearance.warnings.emplace_back(unreserved);
+}
+
+std::vector<std::string> services_taken_down(const MachineClaim& claim, const Availability& copies) {
+  std::vector<std::string> names;
+  for (const ServiceCopies& service : copies.services) {
+    const auto is_taken = [&](const KnownCopy& copy) {
+      return copy.may_serve() && takes_down(claim, copy.node);
+    };
+    if (!(claim.kind == ClaimKind::restart && service.outlives_nodes) &&
+        std::ranges::any_of(service.copies, is_taken))
+      names.push_back(service.service);
+  }
+  return names;
 }
 
 /// Adds the cost of stopping the service's copies on `nodes` to `clearance`. Returns whether one of them may be serving.
-bool judge_stopped_copies(const ServiceCopies& service, const std::set<std::string>& nodes,
-                          Clearance& clearance) {
+bool judge_stopped_copies(const ReservationRequest& request, const ServiceCopies& service,
+                          const std::set<std::string>& nodes, Clearance& clearance) {
   const std::vector<ServiceLoss> losses = losses_of({{service}}, {.stopped = nodes});
   if (losses.empty()) return false;
   if (losses.front().remaining > 0) return true;
@@ -82,7 +109,9 @@ bool judge_stopped_copies(const ServiceCopies& service, const std::set<std::stri
     return copy.state == KnownCopy::State::unheard && !nodes.contains(copy.node);
   });
   clearance.last_copies.insert(service.service);
-  hold_back(clearance, awaits_report ? Verdict::pending : Verdict::blocked, losses.front().text());
+  if (awaits_report || !request.accept.covers(Risk::Kind::outage, service.service))
+    protect_service(request, service.service, awaits_report ? Verdict::pending : Verdict::blocked,
+                    losses.front().text(), clearance);
   return true;
 }
 
@@ -106,12 +135,12 @@ void Reservations::expire(Instant now) {
 ///     Otherwise its drain would never end.
 ///  3. When the hub is down, so are they.
 ///
-/// For a job that must keep the service available, they count as down from step 1.
+/// Unless the job accepts every outage, they count as down from step 1.
 FleetNode::Claim Reservations::claim_of(const Entry& entry) const {
   const auto [first, last] = entries_.equal_range(entry.machine);
-  const bool is_draining = !entry.keeps_available && std::any_of(first, last, [&](const auto& each) {
-    return each.second.job == entry.job && !each.second.is_down;
-  });
+  const bool is_draining = entry.accepts_all_outages && std::any_of(first, last, [&](const auto& each) {
+                             return each.second.job == entry.job && !each.second.is_down;
+                           });
   return entry.is_down && !is_draining ? FleetNode::Claim::down : FleetNode::Claim::announced;
 }
 
@@ -137,7 +166,7 @@ void Reservations::record(const ReservationRequest& request, const MachineClaim&
               request.has_stopped,
               false,
               now + (request.job.empty() ? drain_claim_time : job_claim_time),
-              request.keeps_available};
+              request.accept.covers(Risk::Kind::outage)};
   for (const std::string& node : claim.dependants) entries_.emplace(node, entry);
   for (auto [at, end] = entries_.equal_range(claim.node); at != end && request.job.empty(); ++at)
     at->second.is_down = true;
@@ -182,7 +211,7 @@ std::optional<ServiceLoss> Reservations::last_loss(const ReservationRequest& req
     if (is_taken(copy.node)) change.stopped.insert(copy.node);
   std::ranges::copy_if(service.spares, std::inserter(change.stopped, change.stopped.end()), is_taken);
   // An earlier release moves its copy if it can, but reboots in any case.
-  if (claim.kind == ClaimKind::unasking_reboot && !request.keeps_available)
+  if (claim.kind == ClaimKind::unasking_reboot && request.accept.covers(Risk::Kind::outage, service.service))
     change.drained.insert(change.stopped.extract(claim.node));
   for (ServiceLoss& loss : losses_of({{service}}, change))
     if (stops_writer || std::ranges::any_of(loss.nodes, std::bind_front(&takes_down, std::cref(claim))))
@@ -274,23 +303,25 @@ void Reservations::judge(const ReservationRequest& request, const MachineClaim& 
   const bool reboots = claim.kind == ClaimKind::reboot || claim.kind == ClaimKind::unasking_reboot;
   const bool ends_node = reboots || (claim.kind == ClaimKind::restart && !request.is_change);
   for (ServiceCopies& service : copies.services) {
+    const auto protect = [&](Verdict verdict, const std::string& obstacle) {
+      protect_service(request, service.service, verdict, obstacle, clearance);
+    };
     // A backup or restore ends with its node, whatever other copies there are.
     for (const KnownCopy& copy : service.copies)
       if (ends_node && is_copy_on_hold(copy) && takes_down(claim, copy.node))
-        hold_back(clearance, Verdict::wait,
-                  fmt::format("{} on {}: {}", service.service, copy.node, copy.reason));
+        protect(Verdict::wait, fmt::format("{} on {}: {}", service.service, copy.node, copy.reason));
     if (claim.kind == ClaimKind::restart && service.outlives_nodes) continue;
     // The node may not have received the table in which the move begins.
     if (claim.kind == ClaimKind::drain && std::ranges::count(service.moving_from, claim.node) > 0)
-      hold_back(clearance, service.is_warming_up ? Verdict::queued : Verdict::wait,
-                "the copy of " + service.service + " is moving");
+      protect(service.is_warming_up ? Verdict::queued : Verdict::wait,
+              "the copy of " + service.service + " is moving");
     if (claim.kind == ClaimKind::reboot && !claim.has_begun &&
         is_needed_as_spare(claim.node, service, std::nullopt)) {
       const std::string obstacle = "the last copy of " + service.service + " must move here first";
       if (!is_needed_as_spare(claim.node, service, request.job))
-        hold_back(clearance, Verdict::wait, obstacle);
+        protect(Verdict::wait, obstacle);
       else if (!request.is_one_batch)
-        hold_back(clearance, Verdict::queued, obstacle);
+        protect(Verdict::queued, obstacle);
     }
     const bool stops_writer = reboots && service.is_exclusive && takes_down(claim, copies.only_writer);
     const bool stops_own = claim.kind != ClaimKind::reboot && clearance.services.contains(service.service);
@@ -300,9 +331,9 @@ void Reservations::judge(const ReservationRequest& request, const MachineClaim& 
     if (loss->is_outage()) clearance.warnings.push_back(loss->text());
     const Clearance next = stops_writer ? Clearance{.verdict = Verdict::blocked}
                                         : prospect(service, claim, work_behind(request, claim));
-    if (next.verdict != Verdict::blocked || request.keeps_available)
-      hold_back(clearance, next.verdict,
-                next.obstacle.empty() ? loss->text() : fmt::format("{} ({})", loss->text(), next.obstacle));
+    if (next.verdict != Verdict::blocked || !request.accept.covers(Risk::Kind::outage, service.service))
+      protect(next.verdict,
+              next.obstacle.empty() ? loss->text() : fmt::format("{} ({})", loss->text(), next.obstacle));
     if (request.is_one_batch && claim.has_begun && service.copies.size() > max_warned_holders)
       service.copies.clear();
   }
@@ -345,15 +376,19 @@ Clearances Reservations::decide_change(const ReservationRequest& request, Availa
   for (const MachineClaim& claim : request.claims)
     for (const std::string& service : claim.services) stopped[service].insert(claim.node);
   Clearance clearance;
-  bool has_loss = false;
+  std::vector<std::string> losing;
   for (const ServiceCopies& service : copies.services)
-    if (judge_stopped_copies(service, stopped[service.service], clearance)) has_loss = true;
-  if (has_loss && (request.keeps_available || authority == Authority::none))
-    limit_by_authority(authority, request.keeps_available, clearance);
-  const auto cannot_wait = [](const MachineClaim& claim) { return claim.has_begun || claim.insists; };
-  if (std::ranges::any_of(request.claims, cannot_wait) ||
-      (clearance.verdict == Verdict::blocked && !request.keeps_available))
-    clearance.verdict = Verdict::granted;
+    if (judge_stopped_copies(request, service, stopped[service.service], clearance))
+      losing.push_back(service.service);
+  const auto is_accepted = [&](const std::string& name) {
+    return request.accept.covers(Risk::Kind::outage, name);
+  };
+  if (!losing.empty() && (authority == Authority::none || !std::ranges::all_of(losing, is_accepted)))
+    limit_by_authority(authority, request, losing, clearance);
+  const auto cannot_wait = [&](const MachineClaim& claim) {
+    return claim.has_begun || (claim.insists && clearance.risks.empty());
+  };
+  if (std::ranges::any_of(request.claims, cannot_wait)) clearance.verdict = Verdict::granted;
   for (const ServiceCopies& service : copies.services)
     for (const KnownCopy& copy : service.copies)
       if (clearance.verdict == Verdict::granted && stopped[service.service].contains(copy.node))
@@ -382,9 +417,10 @@ Clearances Reservations::decide(const std::string& from, const ReservationReques
   for (const MachineClaim& claim : request.claims) {
     Clearance& clearance = all.at(claim.node);
     judge(request, claim, copies, clearance);
-    if (!claim.has_begun && (!clearance.services.empty() || !claim.dependants.empty()))
-      limit_by_authority(authority, request.keeps_available, clearance);
-    if (claim.has_begun || (claim.insists && clearance.verdict < Verdict::queued))
+    if (authority != Authority::writer && !claim.has_begun &&
+        (!clearance.services.empty() || !claim.dependants.empty()))
+      limit_by_authority(authority, request, services_taken_down(claim, copies), clearance);
+    if (claim.has_begun || (claim.insists && clearance.verdict < Verdict::queued && clearance.risks.empty()))
       clearance.verdict = Verdict::granted;
     if (!claim.has_begun && clearance.verdict == Verdict::granted) record(request, claim, false, now);
   }

@@ -40,7 +40,7 @@ class Reservations {
     std::string machine;  // the claim's own node
     bool is_down = false, is_one_batch = false, has_stopped = false, asks_itself = false;
     Instant until{};
-    bool keeps_available = false;
+    bool accepts_all_outages = true;
   };
 
   void expire(Instant now);

@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "base/json/json.hpp"
 #include "deploy/placement/copy_placer.hpp"
 #include "model/protocol_level.hpp"
 
@@ -14,20 +15,25 @@ class ReservedMachines : public testing::Test {
   using enum Clearance::Verdict;
   using enum MachineClaim::Kind;
 
+  static Acceptance accepting(const char* risks) { return Acceptance::read(Value(risks)).value(); }
+  static Acceptance outages(bool are_accepted = true) {
+    return are_accepted ? accepting("outage") : Acceptance();
+  }
+
   /// Through the form in which nodes exchange them.
   Clearances send(const std::string& from, const ReservationRequest& request) {
     const Clearances decided = reservations_.decide(
         from, ReservationRequest::read(request.to_value()).value(), copies_, authority_, now_);
-    return read_clearances(clearances_value(decided)).value();
+    return read_clearances(clearances_value(decided), request).value();
   }
   Clearance claim(const std::string& job, const MachineClaim& machine, bool keeps_available = false) {
-    return send(machine.node, {job, {machine}, keeps_available}).at(machine.node);
+    return send(machine.node, {job, {machine}, outages(!keeps_available)}).at(machine.node);
   }
   Clearance disable(const std::string& node, bool keeps_available = true,
                     const std::string& service = "shop") {
     return send(node, {.job = "change",
                        .claims = {{.node = node, .kind = restart, .services = {service}}},
-                       .keeps_available = keeps_available,
+                       .accept = outages(!keeps_available),
                        .is_change = true})
         .at(node);
   }
@@ -117,7 +123,7 @@ TEST_F(ReservedMachines, a_machine_outwaits_another_of_its_job_and_stays_up_if_t
 
 TEST_F(ReservedMachines, a_job_does_not_drain_a_last_copy_together_with_its_only_spare) {
   const auto verdict_for_b = [this](bool is_one_batch = false) {
-    return send("ctl", {"one", {{"a", reboot, {}, true}, {"b", reboot}}, false, is_one_batch})
+    return send("ctl", {"one", {{"a", reboot, {}, true}, {"b", reboot}}, outages(), is_one_batch})
         .at("b")
         .verdict;
   };
@@ -173,7 +179,7 @@ TEST_F(ReservedMachines, a_drain_outwaits_a_declared_warm_up) {
 }
 
 TEST_F(ReservedMachines, a_single_batch_goes_together_with_a_warning) {
-  const Clearances all = send("ctl", {"one", {{"a", restart}, {"b", restart}}, false, true});
+  const Clearances all = send("ctl", {"one", {{"a", restart}, {"b", restart}}, outages(), true});
   EXPECT_EQ(all.at("b").verdict, granted);
   EXPECT_THAT(all.at("b").warnings, testing::ElementsAre("shop: no ready copy remains without a, b"));
 }
@@ -203,24 +209,57 @@ TEST_F(ReservedMachines, a_new_writer_waits_and_without_one_work_continues_with_
   EXPECT_THAT(claim("one", {"a", restart}).warnings, testing::ElementsAre(testing::HasSubstr("no writer")));
 }
 
+TEST_F(ReservedMachines, accepting_the_outage_of_one_service_does_not_accept_that_of_another) {
+  copies_.services = {{.service = "db", .copies = {{"a"}}}, {.service = "web", .copies = {{"a"}}}};
+  ReservationRequest request{.claims = {{.node = "a", .insists = true}}, .accept = accepting("outage:db")};
+  const Clearance partly = send("a", request).at("a");
+  EXPECT_EQ(partly.verdict, blocked);
+  EXPECT_EQ(partly.risks, (Risks{{Risk::Kind::outage, "web", "web: no ready copy remains without a"}}));
+  request.accept = accepting("outage:db,outage:web");
+  EXPECT_EQ(send("a", request).at("a").verdict, granted);
+}
+
+TEST_F(ReservedMachines, an_earlier_release_accepts_every_outage_unless_it_keeps_services_available) {
+  EXPECT_EQ(acceptance_in_order(Value{{"keep_available", false}}), outages());
+  EXPECT_EQ(acceptance_in_order(Value{{"keep_available", true}}), Acceptance());
+  EXPECT_EQ(ReservationRequest().to_value()["keep_available"], Value(true));
+}
+
+TEST_F(ReservedMachines, an_outage_that_an_earlier_writer_grants_must_still_be_accepted) {
+  const Result<Value> response = json::parse(R"({"machines": {"a": {"verdict": "granted", "obstacle": "",
+      "warnings": ["db: no ready copy remains without a", "web: no ready copy remains without a"],
+      "last_copies": [], "services": {}}}})");
+  ReservationRequest request{.claims = {{"a"}}, .accept = accepting("outage:db")};
+  EXPECT_EQ(request.to_value()["keep_available"], Value(false));
+  const Clearance partly = read_clearances(*response, request)->at("a");
+  EXPECT_EQ(partly.verdict, blocked);
+  EXPECT_THAT(partly.risks, testing::ElementsAre(testing::Field(&Risk::subject, "web")));
+  request.accept = outages();
+  EXPECT_EQ(read_clearances(*response, request)->at("a").verdict, granted);
+}
+
 TEST_F(ReservedMachines, every_wait_is_bounded) {
   constexpr std::chrono::minutes limit{10};
-  ClearanceWait avoiding(OutagePolicy::avoid, limit, now_), refusing(OutagePolicy::refuse, limit, now_);
-  EXPECT_FALSE(avoiding.insists(now_ + limit / 2));
-  EXPECT_FALSE(avoiding.refusal({wait}, now_ + limit));
-  EXPECT_TRUE(avoiding.insists(now_ + limit));
-  EXPECT_FALSE(refusing.refusal({wait}, now_ + limit / 2));
-  EXPECT_TRUE(refusing.refusal({blocked}, now_ + limit / 2 + ClearanceWait::longest_blocked));
-  EXPECT_TRUE(refusing.refusal({wait}, now_ + limit));
-  EXPECT_FALSE(refusing.insists(now_ + limit));
+  const Risks risks{{Risk::Kind::outage, "shop", "shop: no ready copy remains without a"}};
+  ClearanceWait accepted(limit, now_), unaccepted(limit, now_);
+  EXPECT_FALSE(accepted.insists(now_ + limit / 2));
+  EXPECT_FALSE(accepted.refusal({wait}, now_ + limit));
+  EXPECT_TRUE(accepted.insists(now_ + limit));
+  EXPECT_TRUE(accepted.refusal({wait}, now_ + limit + ClearanceWait::longest_blocked));
+  EXPECT_FALSE(unaccepted.refusal({.verdict = wait, .risks = risks}, now_ + limit / 2));
+  EXPECT_TRUE(unaccepted.refusal({.verdict = blocked, .risks = risks},
+                                 now_ + limit / 2 + ClearanceWait::longest_blocked));
+  const std::optional<Error> late = unaccepted.refusal({.verdict = wait, .risks = risks}, now_ + limit);
+  EXPECT_EQ(late.transform(&refused_risks), risks);
 }
 
 TEST_F(ReservedMachines, a_long_queue_leaves_time_for_a_missing_report) {
-  ClearanceWait refusing(OutagePolicy::refuse, std::chrono::minutes(10), now_);
+  const Clearance unreported{.verdict = pending, .risks = {{Risk::Kind::outage, "shop"}}};
+  ClearanceWait waiting(std::chrono::minutes(10), now_);
   now_ += std::chrono::hours(1);
-  EXPECT_FALSE(refusing.refusal({queued}, now_));
-  EXPECT_FALSE(refusing.refusal({pending}, now_ + std::chrono::seconds(1)));
-  EXPECT_TRUE(refusing.refusal({pending}, now_ + ClearanceWait::longest_blocked));
+  EXPECT_FALSE(waiting.refusal({queued}, now_));
+  EXPECT_FALSE(waiting.refusal(unreported, now_ + std::chrono::seconds(1)));
+  EXPECT_TRUE(waiting.refusal(unreported, now_ + ClearanceWait::longest_blocked));
 }
 
 TEST(CopyPlacer, a_writer_that_reaches_none_of_several_nodes_moves_nothing_and_counts_afresh) {

@@ -95,6 +95,7 @@ void add_values(CandidateList& found, ValueKind kind, std::string_view choices, 
 
 void complete_options(CandidateList& found, const PartialCommandLine& walk) {
   for (const Option* option : walk.options()) {
+    if (option->is_hidden) continue;
     for (const std::string_view name : split_text(option->names, ','))
       if (name.starts_with("--")) found.add(name, option->purpose);
   }

@@ -162,7 +162,8 @@ std::string list_of_aliases(const Command& command) {
 
 std::string list_of_options(const Command& command) {
   std::string specific, common, selectors;
-  for (const Option& option : command.options) specific += option_entry(option);
+  for (const Option& option : command.options)
+    if (!option.is_hidden) specific += option_entry(option);
   const std::vector<const Option*> all = options_of(command);  // without those that the command has itself
   for (const auto& [share, option, top] : shared_options())
     if (std::ranges::find(all, &option) != all.end())

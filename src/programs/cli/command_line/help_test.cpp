@@ -52,7 +52,7 @@ TEST(Table, has_no_command_without_a_handler_and_no_option_twice) {
     for (const Option* option : options_of(*command)) {
       for (const std::string& key : keys) EXPECT_NE(key, option->key()) << command->name;
       keys.emplace_back(option->key());
-      EXPECT_FALSE(option->purpose.empty()) << command->name << ' ' << option->names;
+      EXPECT_TRUE(option->is_hidden || !option->purpose.empty()) << command->name << ' ' << option->names;
     }
   }
 }

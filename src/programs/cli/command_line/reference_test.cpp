@@ -99,11 +99,17 @@ std::vector<const Command*> commands_in_page_order() {
   return all;
 }
 
+std::vector<Option> shown_options(const Command& command) {
+  std::vector<Option> options = command.options;
+  std::erase_if(options, [](const Option& option) { return option.is_hidden; });
+  return options;
+}
+
 /// The rows of the options that many commands declare alike, by key. A key has one row, so that a name identifies it.
 std::map<std::string_view, std::string> frequent_option_rows() {
   std::map<std::string_view, std::map<std::string, int>> uses;
   for (const Command* command : commands_in_page_order())
-    for (const Option& option : command->options) ++uses[option.key()][option_row(option)];
+    for (const Option& option : shown_options(*command)) ++uses[option.key()][option_row(option)];
   for (const SharedOption& entry : shared_options()) uses.erase(entry.option.key());
   std::map<std::string_view, std::string> rows;
   for (const auto& [key, counts] : uses) {
@@ -148,7 +154,7 @@ std::string shared_options_line(const Command& command) {
   for (const SharedOption& entry : shared_options())
     if (shared_table_of(entry) == "other" && std::ranges::count(accepted, &entry.option) > 0)
       names.push_back(option_name(entry.option));
-  for (const Option& option : command.options)
+  for (const Option& option : shown_options(command))
     if (is_frequent_option(option)) names.push_back(option_name(option));
   return names.empty() ? "" : fmt::format("\nShared options: {}.\n", fmt::join(names, ", "));
 }
@@ -180,7 +186,7 @@ class CommandSections {
   const Command* earlier_twin(const Command& command) {
     if (command.description.empty()) return nullptr;
     std::string details = description_and_arguments(command) + shared_options_line(command);
-    for (const Option& option : command.options) details += option_row(option);
+    for (const Option& option : shown_options(command)) details += option_row(option);
     const auto [first, is_new] = by_details_.emplace(details, &command);
     return is_new ? nullptr : first->second;
   }
@@ -190,14 +196,14 @@ class CommandSections {
     std::vector<std::string> referred;
     for (const auto& [earlier, table] : tables_) {
       std::vector<std::string> common;
-      for (const Option& option : command.options)
+      for (const Option& option : shown_options(command))
         if (table.contains(option_row(option))) common.push_back(option_name(option));
       if (common.size() < min_options_to_refer || common.size() <= referred.size()) continue;
       model = earlier;
       referred = std::move(common);
     }
     std::string rows;
-    for (const Option& option : command.options)
+    for (const Option& option : shown_options(command))
       if (!is_frequent_option(option) && std::ranges::count(referred, option_name(option)) == 0)
         rows += option_row(option);
     tables_.emplace_back(&command, rows);
@@ -243,7 +249,8 @@ TEST(Reference, the_page_describes_every_option_of_every_command) {
   for (const Command* command : commands_in_page_order()) {
     if (command->run == nullptr) continue;
     for (const Option* option : options_of(*command))
-      EXPECT_TRUE(page.contains(option_row(*option))) << full_name(*command) << " --" << option->key();
+      EXPECT_TRUE(option->is_hidden || page.contains(option_row(*option)))
+          << full_name(*command) << " --" << option->key();
   }
 }
 

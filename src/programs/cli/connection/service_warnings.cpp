@@ -1,5 +1,7 @@
 #include "cli/connection/service_warnings.hpp"
 
+#include <utility>
+
 #include "cli/command_line/confirmation.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
@@ -14,38 +16,58 @@ bool lacks_parameter(const Error& error) {
 
 }  // namespace
 
-Result<Value> ServiceWarnings::request(QueryBuilder target, const Send& send) {
-  if (keeps_available()) target.add("keep_available", "1");
-  Result<Value> response = send(target.text());
-  if (!response && keeps_available() && lacks_parameter(response.error()))
-    return fail(Errc::conflict,
-                "--keep-available: the node runs an earlier release, which lacks it; nothing was changed",
-                Value{{"hint", "upgrade the node"}});
-  if (!response) return response;
-  const Value& warnings = std::as_const(*response)["warnings"];
+std::set<std::string> last_copy_texts(const Value& response) {
+  std::set<std::string> texts;
+  const Value& losses = response["service_losses"];
+  for (std::size_t i = 0; i < losses.size(); ++i)
+    if (losses[i]["remaining"] == Value(0) && losses[i]["nodes"].size() > 0)
+      texts.insert(cell_text(losses[i]["text"]));
+  return texts;
+}
+
+Result<Value> ServiceWarnings::send_accepted(const QueryBuilder& target, const Send& send) {
+  bool is_repeated = false;
+  return consent_.send([&](const Acceptance& accepted) {
+    // The user may have taken a while to answer.
+    if (std::exchange(is_repeated, true)) session_.client().set_timeout(session_.timeout());
+    QueryBuilder whole = target;
+    if (!accepted.empty()) whole.add("accept", accepted.text());
+    return send(whole.text());
+  });
+}
+
+void ServiceWarnings::print_new(const Value& response) {
+  const std::set<std::string> outages = last_copy_texts(response);
+  const Value& warnings = response["warnings"];
   for (std::size_t i = 0; i < warnings.size(); ++i)
     if (const std::string line = cell_text(warnings[i]); shown_.insert(line).second)
-      cli_.terminal.err("warning: " + line + '\n');
+      cli_.terminal.err((outages.contains(line) ? "" : "warning: ") + line + '\n');
+}
+
+Result<Value> ServiceWarnings::request(const QueryBuilder& target, const Send& send) {
+  Result<Value> response = send_accepted(target, send);
+  if (response) print_new(*response);
   return response;
 }
 
 Result<void> ServiceWarnings::preview(QueryBuilder target, const Send& send) {
-  if (args_.has("yes")) return {};
   target.add("dry_run", "1");
-  const Result<Value> plan = request(std::move(target), send);
+  const Result<Value> plan = request(target, send);
   if (plan) return {};
-  if (keeps_available() || plan.error().code() == Errc::cancelled) return fail(plan.error());
-  cli_.terminal.err("warning: cannot check the effect on services: " +
-                    (lacks_parameter(plan.error()) ? std::string("the node runs an earlier release")
-                                                   : cell_text(plan.error().message())) +
-                    '\n');
+  const Error& error = plan.error();
+  if (error.code() == Errc::cancelled || error.code() == Errc::invalid_params ||
+      error.detail()["service_losses"].is_array() || !refused_risks(error).empty())
+    return fail(error);
+  cli_.terminal.note("cannot check the effect on services in advance: " +
+                     (lacks_parameter(error) ? std::string("the node runs an earlier release")
+                                             : cell_text(error.message())) +
+                     '\n');
   return {};
 }
 
 Result<int> ServiceWarnings::dry_run(QueryBuilder target, const Send& send) {
   target.add("dry_run", "true");
-  if (keeps_available()) target.add("keep_available", "1");
-  return report_plan(send(target.text()));
+  return report_plan(send_accepted(target, send));
 }
 
 Result<int> ServiceWarnings::report_plan(Result<Value> plan) {
@@ -57,12 +79,12 @@ Result<int> ServiceWarnings::report_plan(Result<Value> plan) {
   return report_dry_run(cli_, plan);
 }
 
-Result<Value> ServiceWarnings::confirm_and_request(NodeSession& session, const std::string& what,
-                                                   const QueryBuilder& target, const Send& send) {
-  if (session.is_protected()) {
+Result<Value> ServiceWarnings::confirm_and_request(const std::string& what, const QueryBuilder& target,
+                                                   const Send& send) {
+  if (session_.is_protected() && !args_.has("yes")) {
     if (auto possible = preview(target, send); !possible) return fail(possible.error());
-    if (auto agreed = confirm(args_, cli_, session, what); !agreed) return fail(agreed.error());
-    session.client().set_timeout(session.timeout());
+    if (auto agreed = confirm(args_, cli_, session_, what); !agreed) return fail(agreed.error());
+    session_.client().set_timeout(session_.timeout());
   }
   return request(target, send);
 }

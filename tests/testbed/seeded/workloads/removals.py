@@ -17,7 +17,7 @@ class Removals(Workload):
     def step(self, number: int, chance: Random) -> None:
         if number > 6 and not self.removal.ok:  # until then it serves the other workloads
             self.world.removed.add(NAME)
-            self.removal = self.world.coordinator(chance).command("forget", NAME, "--remove", "--yes")
+            self.removal = self.world.coordinator(chance).command("forget", NAME, "--remove", "--yes", "--accept", "outage")
 
     def observe(self) -> None:
         for host in self.world.confirmers(self.removal):

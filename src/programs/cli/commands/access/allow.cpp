@@ -135,9 +135,10 @@ Result<int> remove_rule(const Invocation& args, CliContext& cli, NodeSession& se
   const std::string id = args.text("ID");
   const QueryBuilder route("/admin/rules/" + percent_encoded(id));
   if (args.has("dry-run")) return report_dry_run(cli, session.client().remove(dry_run_target(route.text())));
-  const Result<Value> removed = ServiceWarnings(args, cli).confirm_and_request(
-      session, "allow rm " + id, route,
-      [&](const std::string& target) { return session.client().remove(target); });
+  const Result<Value> removed =
+      ServiceWarnings(args, cli, session)
+          .confirm_and_request("allow rm " + id, route,
+                               [&](const std::string& target) { return session.client().remove(target); });
   if (!removed) return fail(removed.error());
   return report_change(
       cli, *removed,

@@ -116,15 +116,16 @@ Result<int> remove_coordinator(const Invocation& args, CliContext& cli, NodeSess
   if (is_writer && quorum["state"] != Value("ok"))
     return fail(Errc::conflict, name + " is the writer, and only the standby can be removed",
                 Value{{"hint", "to replace the writer, stop it, and run: p2p_admin coordinators recover"}});
-  ServiceWarnings warnings(args, cli);
-  if (const Result<Value> plan = show_removal_plan(cli, session, Array{Value(name)}, warnings); !plan)
+  ServiceWarnings warnings(args, cli, session);
+  if (const Result<Value> plan = show_removal_plan(cli, session, Array{Value(name)}, warnings, true); !plan)
     return fail(plan.error());
-  if (args.has("dry-run")) {
-    QueryBuilder route("/admin/nodes/" + percent_encoded(name) + "/remove");
-    if (is_writer) route.add("after_handover", "true");
-    return warnings.dry_run(
-        route, [&](const std::string& target) { return session.client().post(target, Value::object()); });
-  }
+  QueryBuilder route("/admin/nodes/" + percent_encoded(name) + "/remove");
+  if (is_writer) route.add("after_handover", "true");
+  const auto send = [&](const std::string& target) { return session.client().post(target, Value::object()); };
+  if (args.has("dry-run")) return warnings.dry_run(route, send);
+  // A writer must not hand over for a removal that is then refused.
+  if (is_writer || !args.has("yes"))
+    if (auto possible = warnings.preview(route, send); !possible) return fail(possible.error());
   const char* const effect = rows.size() == 3 ? ", and the other two will be a writer and its standby" : "";
   if (auto agreed =
           confirm_risk(args, cli, session.client(), name + " will be removed from the cluster" + effect);
@@ -188,7 +189,7 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
   Array others;
   for (const Value& row : rows)
     if (row["node_id"] != Value(*survivor)) others.push_back(row["node_id"]);
-  ServiceWarnings warnings(args, cli);
+  ServiceWarnings warnings(args, cli, session);
   if (const Result<Value> plan = show_removal_plan(cli, session, others, warnings); !plan)
     return fail(plan.error());
   const std::string effect = fmt::format(
@@ -258,7 +259,7 @@ Command coordinators_command() {
                      .purpose = "the name of the coordinator",
                      .required = true,
                      .value_kind = ValueKind::node}},
-      .options = {refuse_outage_option, dry_run_option},
+      .options = {accept_option, keep_available_spelling, dry_run_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin coordinators rm ctl-2"},
       .description =

@@ -120,10 +120,10 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
 Result<int> end_hub(const Invocation& args, CliContext& cli, NodeSession& session) {
   const auto send = [&](const std::string& action) {
     Result<Value> response = post_to_hub(args, session, action, Value{{"force", args.has("force")}});
-    if (response) warn_of_hub_loss(cli, *response);
+    if (response) report_hub_loss(cli, *response);
     return response;
   };
-  ServiceWarnings warnings(args, cli);
+  ServiceWarnings warnings(args, cli, session);
   if (args.has("dry-run")) return warnings.dry_run(QueryBuilder("/remove"), send);
   const Result<Value> removed = warnings.request(QueryBuilder("/remove"), send);
   if (!removed) return fail(removed.error());
@@ -173,8 +173,9 @@ Command hub_command() {
                                   .purpose = "the name of the hub",
                                   .required = true,
                                   .value_kind = ValueKind::node}},
-                   .options = {{.names = "--force", .purpose = "also if machines lose their only hub"},
-                               refuse_outage_option,
+                   .options = {accept_option,
+                               {.names = "--force", .is_hidden = true},
+                               keep_available_spelling,
                                dry_run_option},
                    .option_sets = request_options,
                    .examples = {"p2p_admin hub rm dmz1"}};

@@ -120,7 +120,7 @@ Result<int> finish_ca_rotation(const Invocation& args, CliContext& cli, NodeSess
   Array machines;
   for (const Value& row : rows)
     if (row["kind"] == Value("machine")) machines.push_back(row["name"]);
-  ServiceWarnings warnings(args, cli);
+  ServiceWarnings warnings(args, cli, session);
   if (!machines.empty())
     if (const Result<Value> plan = show_removal_plan(cli, session, machines, warnings); !plan)
       return fail(plan.error());

@@ -226,7 +226,7 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   if (args.has("ephemeral")) request.set("ephemeral", true);
   if (args.has("replace")) request.set("replace", args.text("replace"));
   if (!labels->empty()) request.set("labels", labels_value(*labels));
-  ServiceWarnings warnings(args, cli);
+  ServiceWarnings warnings(args, cli, **session);
   if (args.has("replace"))
     if (const Result<Value> plan = show_removal_plan(cli, **session, Array{request["replace"]}, warnings);
         !plan)

@@ -179,9 +179,10 @@ Result<int> change_one_user(const Invocation& args, CliContext& cli, NodeSession
   const std::string name = args.text("NAME");
   const QueryBuilder route("/admin/users/" + percent_encoded(name));
   const bool is_dry_run = args.has("dry-run");
-  const Result<Value> change = is_dry_run ? send(dry_run_target(route.text()))
-                                          : ServiceWarnings(args, cli).confirm_and_request(
-                                                session, full_name(*args.command) + ' ' + name, route, send);
+  const Result<Value> change =
+      is_dry_run ? send(dry_run_target(route.text()))
+                 : ServiceWarnings(args, cli, session)
+                       .confirm_and_request(full_name(*args.command) + ' ' + name, route, send);
   if (!change) {
     const Error error = with_user_hint(session.client(), name, change.error());
     return is_dry_run ? report_dry_run(cli, fail(error)) : fail(error);

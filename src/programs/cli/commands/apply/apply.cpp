@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/json/json.hpp"
+#include "cli/command_line/accepting.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/apply/cluster_file.hpp"
@@ -12,7 +13,6 @@
 #include "cli/commands/apply/file_schemas.hpp"
 #include "cli/commands/apply/plan_run.hpp"
 #include "cli/connection/secret_file.hpp"
-#include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
 #include "cli/output/errors.hpp"
@@ -40,9 +40,13 @@ Value plan_document(const ApplyPlan& plan) {
   Array remaining, steps;
   for (const Remainder& remainder : plan.remainders) remaining.push_back(to_response(remainder));
   for (const ApplyStep& step : plan.steps) steps.emplace_back(step.title);
+  Array risks;
+  for (const Risk& risk : plan.risks) risks.push_back(MemberCodec<Risk>::write(risk));
   return {{"changes", changes_of_steps(plan.steps)},
           {"steps", std::move(steps)},
           {"remaining", std::move(remaining)},
+          {"risks", std::move(risks)},
+          {"notes", Array(plan.notes.begin(), plan.notes.end())},
           {"warnings", Array(plan.warnings.begin(), plan.warnings.end())}};
 }
 
@@ -63,7 +67,9 @@ std::string remainders_text(const ApplyPlan& plan) {
 }
 
 std::string apply_plan_text(const ApplyPlan& plan) {
-  return differences_text(Value{{"changes", changes_of_steps(plan.steps)}}) + remainders_text(plan);
+  std::string text = differences_text(Value{{"changes", changes_of_steps(plan.steps)}});
+  for (const std::string& note : plan.notes) text += cell_text(Value(note)) + '\n';
+  return text + remainders_text(plan);
 }
 
 int report_comparison(const Invocation& args, CliContext& cli, const ApplyPlan& plan) {
@@ -121,9 +127,11 @@ int report_applied(CliContext& cli, const ApplyPlan& plan, ApplyPlan left) {
   if (is_machine_readable(cli.output)) {
     Value document = plan_document(left);
     const Value made = plan_document(plan);
-    print_document(
-        cli.terminal, cli.output,
-        document.set("changes", made["changes"]).set("steps", made["steps"]).set("matches", matches));
+    print_document(cli.terminal, cli.output,
+                   document.set("changes", made["changes"])
+                       .set("steps", made["steps"])
+                       .set("notes", made["notes"])
+                       .set("matches", matches));
   } else {
     if (!plan.steps.empty())  // the plan has shown these
       std::erase_if(left.warnings,
@@ -148,16 +156,23 @@ Error refusal_with_plan(CliContext& cli, const ApplyPlan& plan, Error refusal) {
   return refusal;
 }
 
-Result<ApplyPlan> plan_as_requested(ClusterDescription& file, ApplyConnection& connection) {
+Result<ApplyPlan> plan_as_requested(ClusterDescription& file, ApplyConnection& connection,
+                                    RiskConsent& consent) {
   Result<ApplyPlan> plan = file.compare(connection, connection.args.has("prune"));
-  if (plan && connection.args.has("keep-available")) refuse_outages(*plan, connection);
+  if (!plan) return plan;
+  if (auto judged = refuse_risks(*plan, connection, consent); !judged) return fail(judged.error());
   return plan;
 }
 
 Result<int> apply_description(ClusterDescription& file, ApplyConnection& connection) {
   const Invocation& args = connection.args;
   CliContext& cli = connection.cli;
-  Result<ApplyPlan> plan = plan_as_requested(file, connection);
+  if (const Result<Acceptance> valid = acceptance_of(args); !valid) return fail(valid.error());
+  // A mere comparison asks no questions, as a dry run does.
+  Invocation asking = args;
+  if (args.has("check")) asking.set_values("dry-run", {"true"});
+  RiskConsent consent(asking, cli, connection.session.client());
+  Result<ApplyPlan> plan = plan_as_requested(file, connection, consent);
   if (!plan) return fail(plan.error());
   add_impact_warnings(*plan, connection);
   drop_repetitions(*plan);
@@ -174,7 +189,7 @@ Result<int> apply_description(ClusterDescription& file, ApplyConnection& connect
                                  "apply would change the cluster in " + quantity(plan->steps.size(), "step"));
       !agreed)
     return fail(agreed.error());
-  PlanRun run = run_plan(*plan, connection);
+  PlanRun run = run_plan(*plan, connection, consent);
   if (run.error) {
     drop_repetitions(run.outcome);
     print_plan_warnings(cli, run.outcome.warnings);
@@ -184,7 +199,8 @@ Result<int> apply_description(ClusterDescription& file, ApplyConnection& connect
     return status == exit_usage || status == exit_differs ? exit_partial : status;
   }
   connection.has_changed_labels = std::ranges::count(plan->steps, ApplyPhase::labels, &ApplyStep::phase) > 0;
-  Result<ApplyPlan> compared = plan_as_requested(file, connection);
+  asking.set_values("dry-run", {"true"});
+  Result<ApplyPlan> compared = plan_as_requested(file, connection, consent);
   if (!compared)
     compared =
         ApplyPlan{.remainders = {{Remainder::Kind::unknown, "the result", compared.error().message()}}};
@@ -246,14 +262,16 @@ Command apply_command() {
       .options = {{.names = "--dry-run", .purpose = "show the differences, and change nothing"},
                   {.names = "--check", .purpose = "like --dry-run, but exit with status 1 if there are any"},
                   {.names = "--prune", .purpose = "also remove what the file's sections do not list"},
-                  refuse_outage_option},
+                  accept_option,
+                  keep_available_spelling},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin apply cluster.toml --dry-run", "p2p_admin apply cluster.toml --prune --yes",
-                   "p2p_admin apply cluster.toml --keep-available --yes"},
+                   "p2p_admin apply cluster.toml --accept removal:shop --yes"},
       .description =
           "Compares the file with the cluster, shows the differences, asks once, and then sends the same "
           "requests as "
-          "the single commands. It stops at the first failure; repeat it to continue.\n"
+          "the single commands. It stops at the first failure; repeat it to continue. It leaves out a step "
+          "whose risk is not accepted.\n"
           "Secrets and the URLs of webhooks are only named in the file; set them first. The exit status is 7 "
           "if "
           "anything remains different, or a machine could not be checked. Requires the admin role; a rule "

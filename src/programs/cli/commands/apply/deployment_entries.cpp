@@ -16,7 +16,7 @@
 namespace p2p {
 namespace {
 
-/// Those of DeploymentRequest that a file may have, besides `folder`.
+/// Those of DeploymentRequest that a file may have, besides `folder` and `accept`.
 constexpr std::array<std::string_view, 12> deployment_members{"package",
                                                               "file",
                                                               "select",
@@ -35,8 +35,9 @@ constexpr std::array<std::string_view, 7> deployment_selectors{"nodes",   "role"
 Result<void> check_deployment_members(const TomlNode& node, const std::string& object) {
   if (!node.is_table) return invalid_at(node, object + ": expected a table");
   for (const TomlNode& member : node.members)
-    if (member.key != "folder" && std::ranges::count(deployment_members, member.key) == 0)
-      return invalid_at(member, fmt::format("{}: unknown member {:.64}; expected folder, {}", object,
+    if (member.key != "folder" && member.key != "accept" &&
+        std::ranges::count(deployment_members, member.key) == 0)
+      return invalid_at(member, fmt::format("{}: unknown member {:.64}; expected folder, {}, accept", object,
                                             member.key, fmt::join(deployment_members, ", ")));
   if ((node.find("folder") == nullptr) == (node.find("package") == nullptr))
     return invalid_at(node, object + ": expected either folder or package");
@@ -86,10 +87,8 @@ Result<void> describe_entry_folder(DeploymentEntry& entry, const std::string& fi
   if (auto same = check_same_in_clones(entry.folder, *package); !same) return same;
   entry.body.set("package", package->hash);
   describe_settings(*package, entry.body);
-  entry.warnings = settings_warnings_in(package->archive);
   if (entry.node->key != entry.folder.filename().string())
-    if (std::string problem = declared_name_problem(*package, entry.node->key); !problem.empty())
-      entry.warnings.push_back(std::move(problem));
+    entry.name_problem = declared_name_problem(*package, entry.node->key);
   if (entry.body.find("program") != nullptr)
     std::ranges::move(missing_code_warnings(entry.folder, *package), std::back_inserter(entry.warnings));
   return {};
@@ -127,12 +126,38 @@ Result<void> check_entry_copies(const DeploymentEntry& entry) {
   return {};
 }
 
+/// An entry speaks only for its own service, so `outage` there must not accept the outage of others.
+Result<Acceptance> read_entry_acceptance(const Value& given, const std::string& service) {
+  const Result<Acceptance> all = Acceptance::read(given);
+  if (!all) return fail(all.error());
+  Acceptance own;
+  const Value names = all->to_value();
+  for (const Value& name : names.as_array()) {
+    const std::string& text = name.as_string();
+    const std::size_t colon = text.find(':');
+    if (colon != std::string::npos && text.substr(colon + 1) != service)
+      return fail(
+          Errc::invalid_params,
+          fmt::format("accept: {} is not about {}; move it to the entry of its service", text, service));
+    const Result<Acceptance> one = Acceptance::read(Value(text.substr(0, colon) + ':' + service));
+    if (!one) return fail(one.error());
+    own.add(*one);
+  }
+  return own;
+}
+
 Result<DeploymentEntry> read_deployment_entry(const TomlNode& node, const std::filesystem::path& base,
                                               CliContext& cli) {
   const std::string object = fmt::format("deployment {:.64}", node.key);
   if (auto valid = check_deployment_members(node, object); !valid) return fail(valid.error());
   DeploymentEntry entry{.node = &node, .body = node.to_value()};
-  std::erase_if(entry.body.make_object(), [](const Member& member) { return member.first == "folder"; });
+  std::erase_if(entry.body.make_object(),
+                [](const Member& member) { return member.first == "folder" || member.first == "accept"; });
+  if (const TomlNode* const accept = node.find("accept")) {
+    Result<Acceptance> accepted = read_entry_acceptance(accept->to_value(), node.key);
+    if (!accepted) return invalid_at(*accept, object, accepted.error());
+    entry.accept = *std::move(accepted);
+  }
   entry.body.set("service", node.key).set("whole", true);
   const TomlNode* const file = node.find("file");
   if (file != nullptr && (!file->value.is_string() || !is_settings_file(file->value.as_string())))
@@ -176,6 +201,10 @@ Value deployment_entry_schema() {
   Value members{
       {"folder", Value{{"type", "string"}, {"description", "The service's folder, relative to this file"}}}};
   for (const std::string_view name : deployment_members) members.set(std::string(name), request[name]);
+  members.set("accept",
+              Value{{"type", "array"},
+                    {"items", Value{{"type", "string"}}},
+                    {"description", "The risks that apply accepts for this service, such as outage"}});
   Value selectors = Value::object();
   for (const std::string_view name : deployment_selectors)
     selectors.set(std::string(name), Value{{"type", Array{Value("string"), Value("array")}},

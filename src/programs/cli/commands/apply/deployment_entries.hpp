@@ -8,6 +8,7 @@
 #include "base/text/toml.hpp"
 #include "cli/commands/deploy/package_upload.hpp"
 #include "deploy/routes/deployment_request.hpp"
+#include "model/risk.hpp"
 
 namespace p2p {
 
@@ -17,6 +18,8 @@ struct DeploymentEntry {
   Value body{};                    ///< of POST /deployments
   DeploymentRequest request{};     ///< the same, as the node reads it
   std::vector<std::string> warnings{};
+  std::string name_problem{};  ///< its code declares the name of another service
+  Acceptance accept{};         ///< only risks of this service
 
   [[nodiscard]] std::string object() const { return "deployment " + request.service; }
 };

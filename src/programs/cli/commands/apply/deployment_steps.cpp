@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "bridge/selector_checks.hpp"
 #include "cli/commands/apply/deployed_copies.hpp"
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/commands/apply/held_steps.hpp"
@@ -96,6 +97,11 @@ class DeploymentPlanner {
       : entry_(entry), known_(known), input_(input), plan_(plan), page_(known.page(entry.request.service)) {}
 
   Result<void> run() {
+    plan_.accept.add(entry_.accept);
+    if (auto valid = check_exclusions(entry_.request.select, input_.future.machines,
+                                      exclusions_of(page_["definition"]["select"]));
+        !valid)
+      return invalid_at(*entry_.node->find("select"), entry_.object(), valid.error());
     resolve_selector();
     wanted_ = machines_matching(select_, input_.future);
     if (is_left_alone(entry_.request.service, known_, plan_)) {
@@ -110,11 +116,13 @@ class DeploymentPlanner {
     if (differences.empty()) add_copy_repairs(entry_.object(), page_, differences, plan_);
     DeployedIds leaving = ids_without(deployed_machines(page_, input_.now, false), wanted_);
     std::string why = forgotten_file();
+    if (why.empty()) why = forgotten_selection();
     if (why.empty()) why = lack_of_variable(leaving);
     if (why.empty() && differences.empty()) {
       add_placement_remainders();
       return {};
     }
+    if (why.empty() && page_["package"] != Value(entry_.request.package)) why = entry_.name_problem;
     if (why.empty()) why = obstacle(leaving);
     if (!why.empty()) {
       plan_.remainders.push_back({Remainder::Kind::differs, entry_.object(), why});
@@ -132,6 +140,7 @@ class DeploymentPlanner {
          .object = entry_.object(),
          .digest = page_["digest"].is_string() ? page_["digest"].as_string() : std::string(absent_digest),
          .differences = std::move(differences),
+         .risks = std::move(risks_),
          .dependencies = dependencies(),
          .warnings = std::move(warnings_)});
     return {};
@@ -140,6 +149,10 @@ class DeploymentPlanner {
  private:
   void warn(const std::string& text) {
     warnings_.push_back({fmt::format("deploy {}: {}", entry_.request.service, text)});
+  }
+
+  void note(const std::string& text) {
+    plan_.notes.push_back(fmt::format("deploy {}: {}", entry_.request.service, text));
   }
 
   /// As in `deploy`: a worker would become another copy of the web server that shares its folder.
@@ -153,6 +166,17 @@ class DeploymentPlanner {
         file.as_string());
   }
 
+  /// Without `select` an entry means all machines, which would give a service on one machine empty copies on the others.
+  [[nodiscard]] std::string forgotten_selection() const {
+    const Value& select = page_["definition"]["select"];
+    if (entry_.body.find("select") != nullptr || select.size() == 0 ||
+        select == Value::object().set("nodes", Array(1, Value("*"))))
+      return {};
+    return fmt::format(
+        R"(it is deployed to selected machines only, but its entry has no `select`; add select = {}, or select = {{ nodes = ["*"] }} for all machines)",
+        toml_line(select));
+  }
+
   /// Resolving a name searches all machines, so ids are spared that.
   void resolve_selector() {
     const ClusterModel& future = input_.future;
@@ -163,13 +187,9 @@ class DeploymentPlanner {
       ids.push_back(name);
       return true;
     });
-    for (const NodeSelector::Unmatched& each : select_.unmatched(future.machines)) {
-      if (each.term.starts_with('!'))
-        plan_.warnings.push_back(fmt::format("deploy {}: select: the {} {} excludes nothing",
-                                             entry_.request.service, each.kind, each.term));
-      else if (!is_pattern(each.term))
+    for (const NodeSelector::Unmatched& each : select_.unmatched(future.machines))
+      if (!each.term.starts_with('!') && !is_pattern(each.term))
         add_absent_machine(each.term, nullptr, plan_);
-    }
     select_ = select_.resolved(future.machines);
     select_.nodes.insert(select_.nodes.end(), ids.begin(), ids.end());
     if (const auto facts = known_.facts.find(entry_.request.where); facts != known_.facts.end())
@@ -375,6 +395,19 @@ class DeploymentPlanner {
     return warnings;
   }
 
+  /// The dry run names machines instead of their labels, which looks like another selection. But copies follow labels by
+  /// themselves, and the steps of the labels have those risks.
+  [[nodiscard]] Risks previewed_risks() const {
+    const auto found = known_.risks.find(entry_.request.service);
+    if (found == known_.risks.end()) return {};
+    Risks risks = found->second;
+    const Value &stored = page_["definition"], listed = deployment_definition(entry_.request);
+    if (!stored["copies"].is_null() && stored["select"] == listed["select"] &&
+        stored["file"] == listed["file"])
+      std::erase_if(risks, [](const Risk& risk) { return risk.kind == Risk::Kind::removal; });
+    return risks;
+  }
+
   static bool is_fault_of_file(const Error& error) {
     return error.code() == Errc::invalid_params || error.detail()["reason"] == Value("by_hand");
   }
@@ -384,12 +417,13 @@ class DeploymentPlanner {
     if (found == known_.previews.end()) return {};
     const Result<Value>& preview = found->second;
     if (preview) {
-      if (const std::string widening = widening_warning(*preview); !widening.empty()) warn(widening);
+      risks_ = previewed_risks();
+      for (const std::string& text : listed_names((*preview)["notes"])) note(text);
       for (const std::string& warning : future_warnings(*preview)) warn(warning);
       if (const Value& shortfall = (*preview)["copies"]["shortfall"]; shortfall.is_string())
         warn(shortfall.as_string());
       if (const std::string release = release_plan_text(*preview); !release.empty())
-        warn("its release command " + release);
+        note("its release command " + release);
       leaving = removed_nodes(*preview);
       std::ranges::sort(leaving);
       return {};
@@ -411,6 +445,7 @@ class DeploymentPlanner {
   NodeSelector select_;
   DeployedIds wanted_;
   std::vector<StepWarning> warnings_;
+  Risks risks_;
 };
 
 void plan_deployment_removal(const std::string& service, const Value& page, const PlanInput& input,
@@ -429,7 +464,9 @@ void plan_deployment_removal(const std::string& service, const Value& page, cons
   const DeployedIds holders = deployed_machines(page, now, false);
   warn_of_lost_copies(page, holders, now, step.warnings);
   step.dependencies.guards = RelabelledMachines::of(candidates_selector(page), input).leaving;
-  step.removes_ready_copies = !machines_with_ready_copy(page, now).empty();
+  if (!machines_with_ready_copy(page, now).empty())
+    step.risks.push_back(
+        {Risk::Kind::outage, service, service + " is not in the file, so --prune removes it"});
   add_machines_that_are_off(holders, now, plan);
   plan.steps.push_back(std::move(step));
 }
@@ -474,15 +511,6 @@ Value deployment_preview_body(const DeploymentEntry& entry, const KnownDeploymen
   erase_members(select, {"labels"});
   select.set("nodes", Array(ids.begin(), ids.end()));
   return body.set("select", std::move(select));
-}
-
-std::string widening_warning(const Value& page) {
-  if (!page["widens_to"].is_array()) return {};
-  const std::vector<std::string> added = listed_names(page["widens_to"]);
-  return fmt::format(
-      R"(it is deployed to selected nodes only; without `select` it is also installed on {}; to select all )"
-      R"(nodes, write select = {{ nodes = ["*"] }})",
-      added.empty() ? "every node that joins later" : names_text(added, all_names));
 }
 
 Result<void> plan_deployment_steps(const std::vector<DeploymentEntry>& entries, const KnownDeployments& known,

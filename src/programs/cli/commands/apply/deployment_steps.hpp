@@ -19,6 +19,7 @@ struct KnownDeployments {
   std::map<std::string, std::string> skipped{};     ///< why this release cannot read them
   std::map<std::vector<std::string>, Ids> facts{};  ///< the machines that meet each `where` of the file
   std::map<std::string, Result<Value>> previews{};  ///< the responses to `deployment_preview_body`
+  std::map<std::string, Risks> risks{};             ///< that these had to accept
 
   /// Null if the service is unknown.
   [[nodiscard]] const Value& page(const std::string& service) const;
@@ -28,9 +29,6 @@ struct KnownDeployments {
 /// The dry run that tells what the node would do with the entry once the machines have the file's labels. Null if none is needed.
 [[nodiscard]] Value deployment_preview_body(const DeploymentEntry& entry, const KnownDeployments& known,
                                             const PlanInput& input);
-
-/// For a response of POST /deployments. Empty unless the lack of `select` brings the service to more machines.
-[[nodiscard]] std::string widening_warning(const Value& page);
 
 [[nodiscard]] Result<void> plan_deployment_steps(const std::vector<DeploymentEntry>& entries,
                                                  const KnownDeployments& known, const PlanInput& input,

@@ -140,10 +140,17 @@ class DeploymentsSection final : public FileSection {
   }
 
   void preview(const ApplyConnection& connection, const PlanInput& input) override {
-    for (const DeploymentEntry& entry : entries_)
-      if (const Value body = deployment_preview_body(entry, known_, input); !body.is_null())
-        known_.previews.emplace(entry.request.service,
-                                connection.session.client().post("/deployments", body));
+    P2PClient& client = connection.session.client();
+    for (const DeploymentEntry& entry : entries_) {
+      Value body = deployment_preview_body(entry, known_, input);
+      if (body.is_null()) continue;
+      Result<Value> tried = client.post("/deployments", body);
+      if (const Risks risks = tried ? Risks() : refused_risks(tried.error()); !risks.empty()) {
+        known_.risks[entry.request.service] = risks;
+        tried = client.post("/deployments", body.set("accept", acceptance_of_all(risks).to_value()));
+      }
+      known_.previews.emplace(entry.request.service, std::move(tried));
+    }
   }
 
   [[nodiscard]] Result<void> plan(const PlanInput& input, ApplyPlan& plan) const override {
@@ -190,13 +197,15 @@ class DeploymentsSection final : public FileSection {
                                     const ApplyConnection& connection, ApplyPlan& outcome) override {
     const std::string service = string_or_empty(response["service"]);
     const bool is_removal = step.phase == ApplyPhase::remove_deployments;
-    if (const std::string widening = widening_warning(response); !widening.empty())
-      outcome.warnings.push_back(step.title + ": " + widening);
     const Result<Value> page = is_removal ? await_service_removal(service, connection)
                                           : await_rollout(connection.cli, connection.session, service,
                                                           string_or_empty(response["at"]));
     if (!page) return fail(page.error());
+    const std::size_t known = outcome.remainders.size();
     add_lagging_copies(*page, outcome);
+    if (outcome.remainders.size() == known && (is_removal || (*page)["rollout"]["status"] == Value("done")))
+      for (const std::string& unmet : listed_names((*page)["unmet"]))
+        outcome.remainders.push_back({Remainder::Kind::differs, "deployment " + service, unmet});
     const Value& rollout = (*page)["rollout"];
     if (is_removal) return {};
     if (rollout["status"] == Value("done")) {

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "bridge/selector_checks.hpp"
+
 namespace p2p {
 namespace {
 
@@ -51,12 +53,19 @@ Result<void> check_table_list(const TomlNode& node, const std::string& heading) 
 
 Result<void> check_no_empty_selector(const TomlNode* table, const std::string& object) {
   if (table == nullptr) return {};
-  for (const char* key : {"nodes", "labels", "role", "tags", "service", "status", "where"})
-    if (const TomlNode* const list = table->find(key); list != nullptr && list->value == Value::array())
+  if (table->key == "select" && table->is_table && table->members.empty())
+    return invalid_at(*table, object + R"(: select: it is empty; add a selector, or nodes = ["*"] for all)");
+  for (const char* key : {"nodes", "labels", "role", "tags", "service", "status", "where"}) {
+    const TomlNode* const list = table->find(key);
+    if (list == nullptr) continue;
+    if (list->value == Value::array())
       return invalid_at(
           *list,
           fmt::format("{}: {}: the list is empty, which would exclude no machine; remove it, or add a value",
                       object, key));
+    if (auto valid = check_selector_value(key, list->to_value()); !valid)
+      return invalid_at(*list, object, valid.error());
+  }
   return {};
 }
 

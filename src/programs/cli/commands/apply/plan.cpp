@@ -20,6 +20,12 @@ const NodeRow* ClusterModel::find_machine(std::string_view id) const {
   return found != machines.end() && found->id == id ? &*found : nullptr;
 }
 
+Acceptance acceptance_of_all(const Risks& risks) {
+  Acceptance accepted;
+  for (const Risk& risk : risks) accepted.add(risk.kind, risk.subject);
+  return accepted;
+}
+
 void add_absent_machine(const std::string& id, const NodeRow* row, ApplyPlan& plan) {
   plan.remainders.push_back(
       {Remainder::Kind::unknown, "machine " + id, row == nullptr ? "it has not joined" : "it is off"});

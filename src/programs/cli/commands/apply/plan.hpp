@@ -14,6 +14,7 @@
 #include "model/differences.hpp"
 #include "model/documents/document.hpp"
 #include "model/node_row.hpp"
+#include "model/risk.hpp"
 #include "model/rule.hpp"
 #include "model/selection.hpp"
 
@@ -72,7 +73,7 @@ struct ApplyStep {
   Differences differences{};
   /// The route takes the query parameter `dry_run`, and its `warnings` then name the services that would lose ready copies.
   bool has_impact = false;
-  bool removes_ready_copies = false;  ///< all that its service has
+  Risks risks{};  ///< as far as its section knows them
   StepDependencies dependencies{};
   std::vector<StepWarning> warnings{};
   StepBatch batch{};
@@ -101,6 +102,9 @@ struct ApplyPlan {
   std::vector<ApplyStep> steps{};
   std::vector<Remainder> remainders{};
   std::vector<std::string> warnings{};  ///< they do not affect the exit status
+  std::vector<std::string> notes{};     ///< they only inform
+  Risks risks{};                        ///< of the steps that were refused because of them
+  Acceptance accept{};                  ///< by the entries of the file
   std::vector<RefusedObject> refused{};
   /// About the first secret or URL that the cluster lacks. The plan is then shown, but not run.
   std::optional<Error> missing_secret{};
@@ -141,6 +145,9 @@ struct PlanInput {
   /// The commands that set the secrets and URLs which the file names and the cluster lacks.
   std::vector<std::string> secret_commands{};
 };
+
+/// For a dry run that is repeated to learn what else its step would do.
+[[nodiscard]] Acceptance acceptance_of_all(const Risks& risks);
 
 /// Adds the remainder for a machine that is off, or unknown if `row` is null. The plan names each machine once.
 void add_absent_machine(const std::string& id, const NodeRow* row, ApplyPlan& plan);

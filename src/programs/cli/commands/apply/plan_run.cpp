@@ -18,8 +18,22 @@
 namespace p2p {
 namespace {
 
-Result<Value> send_step(const ApplyStep& step, const std::string& target, P2PClient& client) {
-  return step.body.is_null() ? client.remove(target) : client.post(target, step.section->request_body(step));
+bool changes_tags(const ApplyStep& step) { return step.body["config"].find("node.tags") != nullptr; }
+
+std::string with_parameter(const std::string& target, std::string_view name, const std::string& value) {
+  return fmt::format("{}{}{}={}", target, target.contains('?') ? '&' : '?', name, percent_encoded(value));
+}
+
+/// Only labels, deployments and the setting node.tags have risks.
+Result<Value> send_step(const ApplyStep& step, std::string target, P2PClient& client,
+                        const Acceptance& accepted = {}) {
+  if (step.body.is_null()) return client.remove(target);
+  Value body = step.section->request_body(step);
+  if (!accepted.empty() && step.phase == ApplyPhase::labels)
+    target = with_parameter(target, "accept", accepted.text());
+  if (!accepted.empty() && (step.phase == ApplyPhase::deployments || changes_tags(step)))
+    body.set("accept", accepted.to_value());
+  return client.post(target, body);
 }
 
 void add_step_warnings(const std::string& title, const Value& response, std::vector<std::string>& warnings) {
@@ -47,49 +61,33 @@ void add_planned_warnings(ApplyPlan& plan) {
   }
 }
 
-/// Each dry run sees the copies that the other steps stop as ready.
+/// Each dry run sees the copies that the other steps stop as ready. As for the node, a copy that would move counts as lost.
 class StoppedCopies {
  public:
-  void add(const Value& preview) {
-    for (std::size_t i = 0; i < preview["service_losses"].size(); ++i) {
-      const Value& loss = preview["service_losses"][i];
-      if (loss["effect"] != Value("stops")) continue;
-      Service& service = services_[string_or_empty(loss["service"])];
-      ++service.steps;
-      service.ready = std::max(service.ready, loss["nodes"].size() + loss["remaining"].get<std::size_t>(0));
-      for (const Value& node : loss["nodes"].as_array()) service.stopped.insert(string_or_empty(node));
+  void add(const Value& losses, ApplyStep& step) {
+    for (std::size_t i = 0; i < losses.size(); ++i) {
+      const Value& loss = losses[i];
+      if (loss["nodes"].size() == 0) continue;
+      const std::string service = string_or_empty(loss["service"]);
+      std::size_t& lost = lost_[service];
+      if (loss["remaining"] == Value(0))
+        step.risks.push_back({Risk::Kind::outage, service, cell_text(loss["text"])});
+      else if (loss["remaining"].get<std::size_t>(0) <= lost)
+        step.risks.push_back({Risk::Kind::outage, service,
+                              service + ": no ready copy remains once all machines have the file's labels"});
+      lost += loss["nodes"].size();
     }
-  }
-  void report(std::vector<std::string>& warnings) const {
-    for (const auto& [name, service] : services_)
-      if (service.steps > 1 && service.stopped.size() >= service.ready)
-        warnings.push_back(
-            fmt::format("{}: no ready copy remains after {} steps together", name, service.steps));
   }
 
  private:
-  struct Service {
-    std::size_t steps = 0, ready = 0;
-    std::set<std::string> stopped{};
-  };
-  std::map<std::string, Service> services_;
+  std::map<std::string, std::size_t> lost_;  // by service
 };
 
-/// Why the labels must not change; empty if they may. `lost`: by service, the copies that earlier steps take. As for the node, a
-/// copy that would move counts as lost.
-std::string outage_by_labels(const ApplyStep& step, P2PClient& client,
-                             std::map<std::string, std::size_t>& lost) {
-  const Result<Value> preview = send_step(step, dry_run_target(step.path), client);
-  if (!preview) return "its effect on services is not known: " + preview.error().message();
-  const Value& losses = (*preview)["service_losses"];
-  for (std::size_t i = 0; i < losses.size(); ++i)
-    if (const std::string service = string_or_empty(losses[i]["service"]);
-        losses[i]["nodes"].size() > 0 && losses[i]["remaining"].get<std::size_t>(0) <= lost[service])
-      return service + " would lose its last ready copy";
-  for (std::size_t i = 0; i < losses.size(); ++i)
-    lost[string_or_empty(losses[i]["service"])] += losses[i]["nodes"].size();
-  return {};
-}
+/// The acceptances of the command line, of the user's answers and of the file.
+struct StepConsent {
+  RiskConsent& user;
+  const Acceptance& of_file;
+};
 
 void note_digest(const ApplyStep& step, const Value& response, ChangedDigests& digests) {
   if (const Value& digest = response["digest"]; !step.object.empty())
@@ -105,20 +103,19 @@ void note_response(const std::string& title, const Value& response, ApplyPlan& o
 }
 
 Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection, ChangedDigests& digests,
-                      ApplyPlan& outcome) {
+                      const StepConsent& consent, ApplyPlan& outcome) {
   if (auto prepared = step.section->prepare(step, connection); !prepared) return prepared;
-  std::string target = step.path;
-  // A copy may have failed since the plan was made.
-  if (step.phase == ApplyPhase::labels && connection.args.has("keep-available"))
-    target += "?keep_available=1";
-  if (!step.digest.empty())
-    target += fmt::format("{}if_match={}", target.contains('?') ? '&' : '?',
-                          percent_encoded(current_digest(step, digests)));
-  Result<Value> response = send_step(step, target, connection.session.client());
+  const std::string target =
+      step.digest.empty() ? step.path : with_parameter(step.path, "if_match", current_digest(step, digests));
+  const auto send = [&](Acceptance accepted) {
+    accepted.add(consent.of_file);
+    return send_step(step, target, connection.session.client(), accepted);
+  };
+  Result<Value> response = consent.user.send(send);
   // The node gives up by itself when the copying of a large package stops advancing.
   while (!response && response.error().detail()["reason"] == Value("copying")) {
     connection.cli.terminal.note("the package is still being copied to the coordinators\n");
-    response = send_step(step, target, connection.session.client());
+    response = consent.user.send(send);
   }
   if (!response) return fail(response.error());
   note_digest(step, *response, digests);
@@ -130,9 +127,8 @@ Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection, 
 Result<bool> run_batch(std::span<const ApplyStep> steps, const ApplyConnection& connection,
                        ChangedDigests& digests, ApplyPlan& outcome) {
   const ApplyStep& first = steps.front();
-  const bool keeps_available = first.phase == ApplyPhase::labels && connection.args.has("keep-available");
-  const Result<Value> response = connection.session.client().post(
-      first.batch.path + (keeps_available ? "?keep_available=1" : ""), batch_body(steps, digests));
+  const Result<Value> response =
+      connection.session.client().post(first.batch.path, batch_body(steps, digests));
   if (!response && is_refused_batch(response.error())) return false;
   if (!response) return fail(response.error());
   const Value& results = (*response)["results"];
@@ -148,7 +144,8 @@ Result<bool> run_batch(std::span<const ApplyStep> steps, const ApplyConnection& 
 
 /// A batch's steps are shown once it has been made, since a refused one is repeated step by step.
 Result<void> run_together(std::span<const ApplyStep> steps, std::size_t total,
-                          const ApplyConnection& connection, ChangedDigests& digests, PlanRun& run) {
+                          const ApplyConnection& connection, ChangedDigests& digests,
+                          const StepConsent& consent, PlanRun& run) {
   const auto show = [&](const ApplyStep& step) {
     connection.cli.terminal.note(
         fmt::format("[{}/{}] {}\n", run.done + 1, total, cell_text(Value(step.title))));
@@ -165,7 +162,8 @@ Result<void> run_together(std::span<const ApplyStep> steps, std::size_t total,
   }
   for (const ApplyStep& step : steps) {
     show(step);
-    if (auto made = *is_made ? Result<void>() : run_step(step, connection, digests, run.outcome); !made)
+    if (auto made = *is_made ? Result<void>() : run_step(step, connection, digests, consent, run.outcome);
+        !made)
       return made;
     ++run.done;
   }
@@ -193,50 +191,74 @@ void settle_batches(ApplyPlan& plan, const ApplyConnection& connection) {
   }
 }
 
+void find_step_risks(ApplyPlan& plan, P2PClient& client) {
+  StoppedCopies stopped;
+  for (ApplyStep& step : plan.steps) {
+    if (changes_tags(step)) {
+      const Result<Value> tried = client.post(step.path, Value(step.body).set("dry_run", true));
+      if (!tried) step.risks = refused_risks(tried.error());
+    } else if (step.phase == ApplyPhase::labels && step.has_impact) {
+      const Result<Value> tried = send_step(step, dry_run_target(step.path), client);
+      stopped.add((tried ? *tried : tried.error().detail())["service_losses"], step);
+    }
+  }
+}
+
 }  // namespace
+
+Result<void> refuse_risks(ApplyPlan& plan, const ApplyConnection& connection, RiskConsent& consent) {
+  settle_batches(plan, connection);
+  find_step_risks(plan, connection.session.client());
+  Risks all;
+  for (const ApplyStep& step : plan.steps) std::ranges::copy(step.risks, std::back_inserter(all));
+  Acceptance accepted;
+  const Result<Value> agreed = consent.send([&](const Acceptance& by_user) -> Result<Value> {
+    accepted = plan.accept;
+    accepted.add(by_user);
+    if (auto allowed = accepted.check(all); !allowed) return fail(allowed.error());
+    return Value();
+  });
+  if (agreed) return {};
+  plan.risks = refused_risks(agreed.error());
+  if (plan.risks.empty()) return fail(agreed.error());
+  for (ApplyStep& step : std::exchange(plan.steps, {})) {
+    const Result<void> allowed = accepted.check(step.risks);
+    if (allowed) {
+      plan.steps.push_back(std::move(step));
+      continue;
+    }
+    plan.remainders.push_back({Remainder::Kind::differs, step.title, allowed.error().message()});
+    plan.refused.push_back({step.title, std::move(step.dependencies)});
+  }
+  hold_back_steps(plan);
+  return {};
+}
 
 void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection) {
   add_planned_warnings(plan);
-  settle_batches(plan, connection);
-  StoppedCopies stopped;
   for (const ApplyStep& step : plan.steps) {
     step.section->add_warnings(step, connection, plan.warnings);
+    for (const Risk& risk : step.risks)
+      plan.notes.push_back(fmt::format("accepted {}: {}", risk.name(), risk.text));
     if (!step.has_impact) continue;
-    const Result<Value> preview = send_step(step, dry_run_target(step.path), connection.session.client());
-    if (preview) stopped.add(*preview);
+    const Result<Value> preview = send_step(step, dry_run_target(step.path), connection.session.client(),
+                                            acceptance_of_all(step.risks));
     if (preview)
       add_step_warnings(step.title, *preview, plan.warnings);
     else  // an earlier step may remove the obstacle
       plan.warnings.push_back(step.title +
                               ": its effect on services is not known: " + preview.error().message());
   }
-  stopped.report(plan.warnings);
 }
 
-void refuse_outages(ApplyPlan& plan, const ApplyConnection& connection) {
-  std::map<std::string, std::size_t> lost;
-  for (ApplyStep& step : std::exchange(plan.steps, {})) {
-    std::string outage;
-    if (step.removes_ready_copies) outage = "the service would lose its last ready copy";
-    if (step.phase == ApplyPhase::labels) outage = outage_by_labels(step, connection.session.client(), lost);
-    if (outage.empty()) {
-      plan.steps.push_back(std::move(step));
-      continue;
-    }
-    plan.remainders.push_back(
-        {Remainder::Kind::differs, step.title, outage + "; correct the file, or omit --keep-available"});
-    plan.refused.push_back({step.title, std::move(step.dependencies)});
-  }
-  hold_back_steps(plan);
-}
-
-PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection) {
+PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection, RiskConsent& consent) {
   PlanRun run;
   ChangedDigests digests;
   while (run.done < plan.steps.size() && !run.error) {
     const std::span<const ApplyStep> rest = std::span(plan.steps).subspan(run.done),
                                      steps = rest.first(batch_length(rest));
-    if (auto made = run_together(steps, plan.steps.size(), connection, digests, run); !made)
+    if (auto made = run_together(steps, plan.steps.size(), connection, digests, {consent, plan.accept}, run);
+        !made)
       run.error = made.error();
   }
   return run;

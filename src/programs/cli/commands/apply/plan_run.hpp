@@ -3,16 +3,20 @@
 
 #include <optional>
 
+#include "cli/command_line/accepting.hpp"
 #include "cli/commands/apply/file_section.hpp"
 
 namespace p2p {
 
-/// Adds the warnings of the steps, and those of the routes' dry runs, such as the services that would lose ready copies. Each dry
-/// run sees the cluster as it is now. Call it before `run_plan`, since it also decides which steps may share a batch.
-void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection);
+/// Completes the risks of the steps by dry runs, which see the cluster as it is now. Steps with a risk that neither the user nor
+/// the file accepts are refused, and what depends on them is held back. It fails only if the user declines.
+///
+/// Call it before the other functions, since it also decides which steps may share a batch.
+[[nodiscard]] Result<void> refuse_risks(ApplyPlan& plan, const ApplyConnection& connection,
+                                        RiskConsent& consent);
 
-/// For --keep-available: refuses the steps that would take a service's last ready copy, and holds back what depends on them.
-void refuse_outages(ApplyPlan& plan, const ApplyConnection& connection);
+/// Adds the warnings of the steps, and those of the routes' dry runs, such as the services that would lose ready copies.
+void add_impact_warnings(ApplyPlan& plan, const ApplyConnection& connection);
 
 struct PlanRun {
   std::size_t done = 0;          ///< the steps that have succeeded
@@ -20,6 +24,8 @@ struct PlanRun {
   ApplyPlan outcome{};           ///< the machines that lack a change, and warnings
 };
 
-[[nodiscard]] PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection);
+/// The node judges each step again, since a copy may have failed after the plan was made.
+[[nodiscard]] PlanRun run_plan(const ApplyPlan& plan, const ApplyConnection& connection,
+                               RiskConsent& consent);
 
 }  // namespace p2p

@@ -119,7 +119,7 @@ Value file() {
        {"build", table("For C++ sources", {{"flags", texts("Compiler options")},
                                            {"include", texts("Include folders")},
                                            {"link", texts("Linker options")}})},
-       {"restart", table("When the service is restarted, and when it stays failed",
+       {"restart", table("When the service is restarted, and when it counts as failed",
                          {{"max_failures", number(1, 1000, "After this many failures within the window")},
                           {"window", duration("The time in which failures are counted")},
                           {"if_unhealthy_for", duration("Restart a copy that is unhealthy for this long")}})},

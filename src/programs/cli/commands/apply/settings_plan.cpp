@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/json/json.hpp"
+#include "bridge/selector_checks.hpp"
 #include "cli/commands/apply/file_errors.hpp"
 #include "cli/commands/apply/held_steps.hpp"
 #include "cli/commands/apply/named_entries.hpp"
@@ -74,6 +75,8 @@ class SettingsPlanner {
   Result<void> add(const SettingsEntry& entry) {
     const std::size_t pace = pace_numbers_.try_emplace(json::dump(entry.pace), paces_.size()).first->second;
     if (pace == paces_.size()) paces_.push_back(entry.pace);
+    if (auto valid = check_exclusions(entry.select, input_.future.machines); !valid)
+      return invalid_at(*entry.node->find("select"), "settings", valid.error());
     const SettingsMachineIds ids = machines_for_settings(entry.select, input_.future);
     const RelabelledMachines relabelled =
         entry.select.labels.empty()

@@ -51,12 +51,12 @@ Result<std::unique_ptr<NodeSession>> open_confirmed(const Invocation& args, CliC
 }
 
 /// Earlier releases refuse the parameters that they do not know.
-std::string drain_path(const Invocation& args, std::chrono::milliseconds wait) {
-  std::string query = wait.count() > 0 ? fmt::format("&wait={}ms", wait.count()) : "";
-  if (args.has("keep-available")) query += "&keep_available=1";
-  if (args.has("dry-run")) query += "&dry_run=1";
-  if (!query.empty()) query.front() = '?';
-  return "/admin/nodes/" + percent_encoded(args.text("NODE")) + "/drain" + query;
+std::string drain_path(const Invocation& args, const Acceptance& accepted, std::chrono::milliseconds wait) {
+  QueryBuilder target("/admin/nodes/" + percent_encoded(args.text("NODE")) + "/drain");
+  if (wait.count() > 0) target.add("wait", fmt::format("{}ms", wait.count()));
+  if (!accepted.empty()) target.add("accept", accepted.text());
+  if (args.has("dry-run")) target.add("dry_run", "1");
+  return target.text();
 }
 
 /// How long the contacted node may wait for another node to drain: at most 30 s (the API's limit), and 2 s
@@ -101,10 +101,11 @@ class DrainWarnings {
 
 /// Drains the node, and waits while its copies move. A resume ends the waiting request, and with it this loop.
 Result<Value> drain_and_move(const Invocation& args, CliContext& cli, NodeSession& session,
-                             std::chrono::milliseconds first_wait, DrainWarnings& warnings) {
+                             const Acceptance& accepted, std::chrono::milliseconds first_wait,
+                             DrainWarnings& warnings) {
   P2PClient& client = session.client();
   const std::string name = args.text("NODE");
-  Result<Value> row = client.post(drain_path(args, first_wait), Value::object());
+  Result<Value> row = client.post(drain_path(args, accepted, first_wait), Value::object());
   if (!row || !is_drain_unfinished(*row)) return row;
   for (std::string shown; row && is_drain_unfinished(*row);) {
     warnings.print_new(cli, *row);
@@ -116,18 +117,17 @@ Result<Value> drain_and_move(const Invocation& args, CliContext& cli, NodeSessio
       return fail(
           Errc::timeout,
           name + " is still waiting for copies on other machines; to wait longer, run the command again");
-    row = client.post(drain_path(args, wait), Value::object());
+    row = client.post(drain_path(args, accepted, wait), Value::object());
   }
   if (row && (*row)["state"] != Value("draining"))
     return fail(Errc::conflict, name + " was resumed while its copies were moving");
   return row;
 }
 
-/// Drains the node once and then only polls its state, so that a node which is resumed or restarted meanwhile
-/// is not drained again. Only the node itself knows how many calls it runs: when another node is contacted,
-/// that one waits for the drain.
+/// Drains the node once and then only polls its state, so that a node which is resumed meanwhile is not drained again.
+/// Only the node itself knows how many calls it runs: when another node is contacted, that one waits for the drain.
 Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSession& session,
-                             DrainWarnings& warnings) {
+                             const Acceptance& accepted, DrainWarnings& warnings) {
   const std::string name = args.text("NODE");
   P2PClient& client = session.client();
   constexpr std::chrono::milliseconds between_looks{200};
@@ -136,7 +136,7 @@ Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSessio
   if (!known) return known;
   const bool is_contacted_node = (*known)["self"] == Value(true);
   const auto wait = is_contacted_node ? std::chrono::milliseconds(0) : max_remote_wait(client);
-  Result<Value> row = drain_and_move(args, cli, session, wait, warnings);
+  Result<Value> row = drain_and_move(args, cli, session, accepted, wait, warnings);
   const Value first = row.value_or(Value());
   if (row && is_contacted_node && calls_of(*row) > 0)
     cli.terminal.note(calls_text(calls_of(*row)) + ", waiting\n");
@@ -156,24 +156,23 @@ Result<Value> drain_and_wait(const Invocation& args, CliContext& cli, NodeSessio
   }
   if (row && (*row)["state"] != Value("draining"))
     return fail(Errc::conflict, name +
-                                    " accepts calls again: it was resumed or restarted in the meantime; run "
-                                    "drain again if it should stay drained");
+                                    " accepts calls again: it was resumed in the meantime; run drain again "
+                                    "if it should stay drained");
   return row;
 }
 
 Result<int> preview_drain(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
-  const Result<Value> row = (*session)->client().post(drain_path(args, {}), Value::object());
+  const Result<Acceptance> accepted = acceptance_of(args);
+  if (!accepted) return fail(accepted.error());
+  const Result<Value> row = (*session)->client().post(drain_path(args, *accepted, {}), Value::object());
   if (!row && is_too_old_for_dry_run(row.error())) return report_dry_run(cli, row);
   if (!row) return fail(with_node_hint((*session)->client(), args.text("NODE"), row.error()));
   DrainWarnings().print_new(cli, *row);
   std::string text;
-  for (const Value& loss : (*row)["service_losses"].as_array()) {
+  for (const Value& loss : (*row)["service_losses"].as_array())
     if (loss["remaining"] != Value(0)) text += cell_text(loss["text"]) + '\n';
-    if (loss["outage"] == Value(true) && args.has("keep-available"))
-      text += "--keep-available would refuse because of " + cell_text(loss["service"]) + '\n';
-  }
   if ((*row)["service_losses"].size() == 0) text = "no deployed service would lose a ready copy\n";
   return print_node_operation(cli, *row, text + differences_text(*row) + "dry run: nothing was changed");
 }
@@ -185,13 +184,15 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
   P2PClient& client = (*session)->client();
   const std::string name = args.text("NODE");
   DrainWarnings warnings;
-  const Result<Value> row = args.has("wait") ? drain_and_wait(args, cli, **session, warnings)
-                                             : drain_and_move(args, cli, **session, {}, warnings);
-  if (!row && row.error().detail()["reason"] == Value("keep_available")) {
-    cli.terminal.err("error: " + cell_text(row.error().message()) + '\n');
-    return exit_partial;
-  }
-  if (!row && row.error().code() == Errc::cancelled)
+  bool is_repeated = false, may_continue = false;
+  const Result<Value> row = RiskConsent(args, cli, client).send([&](const Acceptance& accepted) {
+    if (std::exchange(is_repeated, true)) client.set_timeout((*session)->timeout());
+    Result<Value> drained = args.has("wait") ? drain_and_wait(args, cli, **session, accepted, warnings)
+                                             : drain_and_move(args, cli, **session, accepted, {}, warnings);
+    may_continue = !drained && drained.error().code() == Errc::cancelled;
+    return drained;
+  });
+  if (may_continue)
     cli.terminal.note("the drain continues; to cancel it: p2p_admin resume " + cell_text(name) + '\n');
   if (!row) return fail(with_node_hint(client, name, row.error()));
   std::string moved;
@@ -201,7 +202,7 @@ Result<int> drain_node(const Invocation& args, CliContext& cli) {
   const Array stuck = copies_in(*row, "stuck");
   for (const Value& copy : stuck)
     cli.terminal.err(fmt::format(
-        "warning: the copy of {} cannot move: {}; it gets no method calls until it moves or you resume {}\n",
+        "error: the copy of {} cannot move: {}; it gets no method calls until it moves or you resume {}\n",
         cell_text(copy["service"]), cell_text(copy["reason"]), name));
   warnings.print_new(cli, *row);
   const bool has_failed_proxies = (*row)["proxies_failed"] == Value(true);
@@ -229,8 +230,8 @@ Result<int> resume_node(const Invocation& args, CliContext& cli) {
   return print_node_operation(cli, *row, name + " accepts calls again");
 }
 
-Result<int> finish_forget_preview(CliContext& cli, P2PClient& client, const std::string& name,
-                                  const Value& plan, bool removes) {
+Result<int> finish_forget_preview(CliContext& cli, P2PClient& client, ServiceWarnings& warnings,
+                                  const std::string& name, const Value& plan, bool removes) {
   if (plan.is_null())
     return fail(Errc::unavailable, "--dry-run: there is no plan to show; nothing was changed");
   const Result<Value> known = client.get("/cluster/nodes/" + percent_encoded(name));
@@ -240,14 +241,18 @@ Result<int> finish_forget_preview(CliContext& cli, P2PClient& client, const std:
     return fail(Errc::conflict, name + " is still a member of the cluster, so it would not be forgotten",
                 Value{{"hint", "stop it first, or add --remove"}});
   const std::string node = "/admin/nodes/" + percent_encoded(name);
-  const Result<Value> tried = removes ? client.post(dry_run_target(node + "/remove"), Value::object())
-                                      : client.remove(dry_run_target(node));
+  const auto send = [&](const std::string& target) {
+    return client.post(dry_run_target(target), Value::object());
+  };
+  const Result<Value> tried =
+      removes ? warnings.request(QueryBuilder(node + "/remove"), send) : client.remove(dry_run_target(node));
   Value shown = plan;
   if (tried) {
+    report_hub_loss(cli, *tried);
     shown.set("dry_run", true).set("changes", (*tried)["changes"]);
   } else if (is_too_old_for_dry_run(tried.error()) || tried.error().code() == Errc::unavailable) {
     // The plan needs no writer.
-    cli.terminal.err("warning: cannot show the old and new values: " +
+    cli.terminal.err("cannot show the old and new values: " +
                      (is_too_old_for_dry_run(tried.error()) ? "the node or the writer runs an earlier release"
                                                             : cell_text(tried.error().message())) +
                      '\n');
@@ -264,18 +269,12 @@ Result<int> forget_node(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   const std::string name = args.text("NODE");
   P2PClient& client = (*session)->client();
-  ServiceWarnings warnings(args, cli);
-  const Result<Value> plan = show_removal_plan(cli, **session, Array{Value(name)}, warnings);
-  if (!plan) return fail(plan.error());
-  if (args.has("dry-run")) return finish_forget_preview(cli, client, name, *plan, args.has("remove"));
   const bool removes = args.has("remove");
-  if (auto agreed =
-          removes && strands_machines(*plan)
-              ? confirm_risk(args, cli, client,
-                             "removing the hub " + name + " will cut off the machines that depend on it")
-              : confirm(args, cli, **session, "forget " + name);
-      !agreed)
-    return fail(agreed.error());
+  ServiceWarnings warnings(args, cli, **session);
+  const Result<Value> plan = show_removal_plan(cli, **session, Array{Value(name)}, warnings, removes);
+  if (!plan) return fail(plan.error());
+  if (args.has("dry-run")) return finish_forget_preview(cli, client, warnings, name, *plan, removes);
+  if (auto agreed = confirm(args, cli, **session, "forget " + name); !agreed) return fail(agreed.error());
   client.set_timeout((*session)->timeout());
   const std::string node = "/admin/nodes/" + percent_encoded(name);
   const Result<Value> row = removes ? remove_machine(cli, **session, name, warnings) : client.remove(node);
@@ -290,20 +289,22 @@ constexpr Argument acted_node{
 }  // namespace
 
 Command drain_command() {
-  return {.name = "drain",
-          .purpose = "stop sending new calls to a node and let running calls finish",
-          .run = &drain_node,
-          .arguments = {acted_node},
-          .options = {{.names = "--wait", .purpose = "wait until the node's running calls have finished"},
-                      {.names = "--keep-available",
-                       .purpose = "refuse if a deployed service would have no ready copy"},
-                      {.names = "--dry-run", .purpose = "only show which services would lose a ready copy"}},
-          .option_sets = request_options | confirmation_options,
-          .examples = {"p2p_admin drain web-1 --wait --timeout 5m", "p2p_admin drain web-1 --keep-available"},
-          .description =
-              "The node stays drained until you run `resume` or restart it. Services that were deployed with "
-              "--copies N move to other nodes first. Exits with status 7 if a copy cannot move, or if "
-              "--keep-available refuses."};
+  return {
+      .name = "drain",
+      .purpose = "stop sending new calls to a node and let running calls finish",
+      .run = &drain_node,
+      .arguments = {acted_node},
+      .options = {{.names = "--wait", .purpose = "wait until the node's running calls have finished"},
+                  accept_option,
+                  keep_available_spelling,
+                  {.names = "--dry-run", .purpose = "only show which services would lose a ready copy"}},
+      .option_sets = request_options | confirmation_options,
+      .examples = {"p2p_admin drain web-1 --wait --timeout 5m", "p2p_admin drain db-1 --accept outage:db"},
+      .description =
+          "The node stays drained until you run `resume`, also across restarts and reboots. Services that "
+          "were deployed with --copies N move to other nodes first. A drain that would leave a service "
+          "without a ready copy is refused unless you accept that. "
+          "Exits with status 7 if a copy cannot move."};
 }
 
 Command resume_command() {
@@ -325,14 +326,16 @@ Command forget_command() {
       .options = {{.names = "--remove",
                    .purpose = "also revoke the machine's certificate, so that it needs a new join token "
                               "to rejoin the cluster"},
-                  refuse_outage_option,
+                  accept_option,
+                  keep_available_spelling,
                   {.names = "--dry-run", .purpose = "only show what leaves the cluster with the machine"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin forget web-1", "p2p_admin forget web-1 --remove"},
       .description =
           "The machine's audit records and shell recordings leave with it. To save them, first run "
           "`p2p_admin backup FILE` on that machine.\n"
-          "If other machines depend on it as their hub, --remove needs confirmation or --yes."};
+          "--remove is refused if it takes the last ready copy of a service or the only hub of a machine, "
+          "unless you accept that risk."};
 }
 
 }  // namespace p2p

@@ -34,6 +34,7 @@ Value option_document(const Option& option) {
   if (!option.is_flag()) document.set("value", option.value);
   if (!option.default_value.empty()) document.set("default", option.default_value);
   if (!option.choices.empty()) document.set("choices", split_list(option.choices, '|'));
+  if (option.is_hidden) document.set("hidden", true);
   if (option.repeatable) document.set("repeatable", true);
   return document;
 }

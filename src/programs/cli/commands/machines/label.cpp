@@ -107,7 +107,7 @@ Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& 
       {"nodes", Array(ids.begin(), ids.end())}, {"set", labels_value(words.set)}, {"remove", words.remove}};
   const QueryBuilder route("/admin/labels");
   const auto send = [&](const std::string& target) { return session.client().post(target, body); };
-  ServiceWarnings warnings(args, cli);
+  ServiceWarnings warnings(args, cli, session);
   if (args.has("dry-run"))
     return warnings.dry_run(route, [&](const std::string& target) {
       Result<Value> plan = send(target);
@@ -115,7 +115,7 @@ Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& 
         for (const Value& row : (*plan)["nodes"].as_array()) warn_of_labelled(cli, row);
       return plan;
     });
-  if (asks_about_labels(args, session, ids)) {
+  if (asks_about_labels(args, session, ids) && !args.has("yes")) {
     if (auto possible = warnings.preview(route, send); !possible) return fail(possible.error());
     const std::string what = fmt::format("label {}", fmt::join(words.changes, " "));
     if (auto agreed = confirm_nodes(args, cli, session, what, ids); !agreed) return fail(agreed.error());
@@ -128,7 +128,7 @@ Result<int> change_labels(const Invocation& args, CliContext& cli, NodeSession& 
   for (const Value& row : (*changed)["nodes"].as_array()) {
     warn_of_labelled(cli, row);
     if (row["confirmed"] == Value(true)) continue;
-    cli.terminal.err(fmt::format("warning: {} has not confirmed its labels: {}\n", cell_text(row["node_id"]),
+    cli.terminal.err(fmt::format("error: {} has not confirmed its labels: {}\n", cell_text(row["node_id"]),
                                  cell_text(row["reason"])));
     status = exit_partial;
   }
@@ -176,7 +176,7 @@ Command label_command() {
                              "names or globs of nodes, then KEY=VALUE to set a label or KEY- to remove one",
                          .takes_rest = true,
                          .value_kind = ValueKind::node}},
-          .options = {refuse_outage_option, dry_run_option},
+          .options = {accept_option, keep_available_spelling, dry_run_option},
           .option_sets = fleet_change_options,
           .examples = {"p2p_admin label web-3 env=prod team=shop", "p2p_admin label 'db-*' team- --yes",
                        "p2p_admin label", "p2p_admin label --label env=prod"},

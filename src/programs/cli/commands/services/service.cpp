@@ -31,16 +31,17 @@ Result<int> run_service_operation(const Invocation& args, CliContext& cli, NodeS
   const std::string name = args.text("NAME");
   QueryBuilder query(fmt::format("/admin/services/{}/{}", percent_encoded(name), args.command->name));
   add_selectors(args, query);
+  if (!args.values_of("keep-available").empty()) query.add("keep_available", "1");
   if (auto checked = check_selection(args, cli, session); !checked) return fail(checked.error());
   const std::string action = fmt::format("service {} {}", args.command->name, name);
-  ServiceWarnings warnings(args, cli);
+  ServiceWarnings warnings(args, cli, session);
   const auto send = [&](const std::string& target) { return session.client().post(target, Value::object()); };
   if (args.has("dry-run")) {
     const Result<int> end = warnings.dry_run(query, send);
     if (!end) return fail(with_service_hint(session.client(), name, end.error()));
     return *end == exit_nothing_matched && args.has("allow-empty") ? 0 : *end;
   }
-  if (args.command->name == "disable" && session.is_protected())
+  if (args.command->name == "disable" && session.is_protected() && !args.has("yes"))
     if (auto possible = warnings.preview(query, send); !possible) return fail(possible.error());
   if (auto agreed = confirm(args, cli, session, action); !agreed) return fail(agreed.error());
   // The node ends a compilation after services.compile_timeout, and pip after a limit of its own.
@@ -79,8 +80,13 @@ Command service_command() {
   };
   Command disable =
       action("disable", "stop a service until it is enabled again", "p2p_admin service disable hello");
-  disable.options = {refuse_outage_option, dry_run_option};
-  disable.description = "A disabled copy of a deployed service is not replaced on another node.";
+  disable.options = {
+      {.names = "--keep-available", .purpose = "refuse if a deployed service would lose its last ready copy"},
+      dry_run_option};
+  disable.description =
+      "A disabled copy of a deployed service is not replaced on another node. If the service has several "
+      "copies, "
+      "select those to disable; --node '*' selects all.";
   return {
       .name = "service",
       .purpose = "manage loaded services (reload, restart, enable, disable) and their data",

@@ -1,0 +1,37 @@
+#include "feature/retagging.hpp"
+
+#include <set>
+
+#include "config/config_keys.hpp"
+#include "model/value_text.hpp"
+
+namespace p2p {
+namespace {
+
+constexpr const char* node_tags_setting = "node.tags";
+
+Labels tags_in_setting(const Value& text) {
+  Labels tags;
+  if (!text.is_string()) return tags;
+  const Result<Value> table = value_of_text(*find_config_key(node_tags_setting), text.as_string());
+  if (!table || !table->is_object()) return tags;
+  for (const auto& [name, value] : table->as_object()) tags[name] = string_or_empty(value);
+  return tags;
+}
+
+}  // namespace
+
+bool changes_node_tags(const Value& changes) { return changes.find(node_tags_setting) != nullptr; }
+
+Risks retagging_risks(const Availability& now, const NodeRows& rows, std::span<const std::string> ids,
+                      const Value& changes) {
+  if (!changes_node_tags(changes)) return {};
+  const Labels tags = tags_in_setting(changes[node_tags_setting]);
+  const std::set<std::string> selected(ids.begin(), ids.end());
+  Disruption change;
+  for (const NodeRow& row : rows)
+    if (selected.contains(row.id)) change.relabelled.emplace(row.id, row).first->second.tags = tags;
+  return last_copy_risks(losses_of(now, change));
+}
+
+}  // namespace p2p
