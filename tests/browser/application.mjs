@@ -59,6 +59,18 @@ test('the log follows new lines until it is paused, and a search finds older one
   await close(page);
 });
 
+test('a disable concerns only the chosen copy', async () => {
+  const page = await open('services/shop');
+  await action(page, 'Disable').click();
+  await page.getByRole('dialog').getByRole('combobox').selectOption('web-2');
+  await page.getByRole('dialog').getByText('Node: web-2').waitFor();
+  await confirm(page, 'Disable');
+  assert.deepEqual(Object.keys(await addresses(page)), ['web-1']);
+  await api(page, 'POST', '/admin/services/shop/enable?node=web-2', {});
+  while (!(await addresses(page))['web-2']) await page.waitForTimeout(200);
+  await close(page);
+});
+
 test('a restart concerns only the chosen copy', async () => {
   const page = await open('services/shop');
   const before = await responses(page);
@@ -94,6 +106,7 @@ test('the number of copies changes after its plan, and a rollback then returns t
   await confirm(page, 'Roll back');
   await rollout(page).getByText(`Version ${previous} runs in all 2 copies.`).waitFor();
   assert.deepEqual(await versions(page), [1, 1]);
+  assert.equal(await action(page, 'Roll back').isDisabled(), true, 'another click would go a version further');
   await close(page);
 });
 

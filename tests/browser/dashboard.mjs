@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { base, browser, close, faultsOf, open, row, testLooks, tile } from './page.mjs';
+import { base, browser, checkLook, close, faultsOf, open, row, testLooks, tile } from './page.mjs';
 
 const { P2P_NODE: node, P2P_WORKER: worker, P2P_WORKER_PID: workerPid, P2P_SERVICES: services } = process.env;
 
@@ -162,6 +162,7 @@ test('on a network tokens, users and machines are revoked after a question', asy
     ['DELETE', '/admin/join-tokens/ba0987654321', null],
     ['POST', '/admin/tokens/revoke', { subject: 'eve' }],
     ['POST', '/admin/removal-plan', { nodes: ['web2'] }],
+    ['POST', '/admin/nodes/web2/remove', {}], // its dry run
     ['POST', '/admin/nodes/web2/remove', {}],
   ]);
   await context.close();
@@ -261,5 +262,7 @@ test('a node that dies while one watches is named, and a broadcast tells who did
   await page.getByRole('button', { name: 'Call on 2 nodes' }).click();
   await row(page, node).getByText('ok').waitFor();
   await page.getByRole('button', { name: /Retry the failed/ }).waitFor();
+  await page.getByText('The broadcast is incomplete: 1 of 2 succeeded.').waitFor();
+  await checkLook(page, 'broadcast-incomplete');
   await close(page);
 });

@@ -102,11 +102,12 @@ test('a unit is restarted in batches, and says why it does not run', async () =>
   await close(page);
 });
 
-test('ranges select nodes, and an exclusion that matches nothing is named', async () => {
+test('ranges select nodes, and an exclusion that matches nothing is refused', async () => {
   const page = await open('units/nginx.service');
   await page.getByLabel('Nodes').first().fill('WEB-[1,2] !wbe-2');
   await page.getByText('2 nodes: web-1, web-2').waitFor();
-  await page.getByText('No nodes match: !wbe-2').waitFor();
+  await page.getByText('These exclusions match no node: !wbe-2').waitFor();
+  assert.equal(await button(page, 'Reload').isDisabled(), true);
   await page.getByLabel('Nodes').first().fill('!web-[1-25]');
   await page.getByText('Invalid or ambiguous range').waitFor();
   assert.equal(await button(page, 'Reload').isDisabled(), true);
@@ -168,6 +169,7 @@ test('a rollout that fails says why, and which nodes run another version', async
   await dialog(page).getByText('Node: control').waitFor();
   await button(dialog(page), 'Roll back').click();
   await page.getByRole('heading', { name: 'clock rolled back' }).waitFor();
+  assert.equal(await button(page, 'Roll back').isDisabled(), true, 'another click would go a version further');
   await close(page);
 });
 

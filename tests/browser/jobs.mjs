@@ -79,13 +79,13 @@ test('a reboot is planned, confirmed and followed, in Russian', async () => {
   await button(dialog(page), 'Отмена').click();
   await page.locator('#nodes').fill('db-1'); // the others are the machine that runs this test
   await page.getByLabel('Принудительно').check();
-  await page.getByLabel('Развёрнутые сервисы').selectOption('keep_available');
+  await page.getByLabel('Не ждать развёрнутые сервисы').check();
   await button(page, 'Показать план').click();
   await button(dialog(page), 'Перезагрузить 1 машину').click();
   await row(page, 'db-1').getByText('недоступен').waitFor();
   assert.equal((await api(page, 'GET', '/jobs?kind=reboot')).total, 1);
   assert.equal((await shownJob(page)).force, true);
-  assert.equal((await shownJob(page)).keep_available, true);
+  assert.equal((await shownJob(page)).ignore_services, true);
   await close(page);
 });
 

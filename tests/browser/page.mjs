@@ -45,6 +45,12 @@ export async function close(page) {
   await page.context().close();
 }
 
+/** For a page on which the node has refused a change. The browser logs each refusal as an error. */
+export function closeAfterRefusals(page) {
+  page.troubles = page.troubles.filter((trouble) => !trouble.includes('status of 409'));
+  return close(page);
+}
+
 /** What axe finds on the page as it is. */
 export async function faultsOf(page) {
   await page.evaluate(axe); // as a script of its own the page's policy would forbid it

@@ -114,17 +114,22 @@ test('a reload that fails or does not help is no repair, and a rollback is', asy
 
 test('a stopped copy is enabled, and a drained machine resumed', async () => {
   const page = await open('services/checkout');
-  const change = async (name) => {
-    await button(page, name).click();
-    await button(page.getByRole('dialog'), name).click();
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
+  const dialog = page.getByRole('dialog');
+  const confirm = async (name) => {
+    await button(dialog, name).click();
+    await dialog.waitFor({ state: 'detached' });
   };
   const repair = async (name) => {
     await act(page, name);
     await ended(page).waitFor();
     assert.deepEqual((await read(page, '/cluster/problems')).summary, []);
   };
-  await change('Disable');
+  await button(page, 'Disable').click();
+  assert.equal(await button(dialog, 'Disable').isDisabled(), true, 'no copy is chosen');
+  await checkLook(page, 'disable-which', { axe: false });
+  await dialog.getByRole('combobox').selectOption('All 2 copies');
+  await dialog.getByText('2 nodes: ctl, web-1').waitFor();
+  await confirm('Disable');
   await page.go('deployments/checkout');
   await page.getByText(/failed 0 of . running .*web-1/).waitFor();
   await page.getByRole('heading', { name: 'checkout degraded' }).waitFor();
@@ -132,7 +137,8 @@ test('a stopped copy is enabled, and a drained machine resumed', async () => {
   await repair('Enable');
   await page.getByRole('heading', { name: 'checkout done' }).waitFor();
   await page.go('nodes/web-1');
-  await change('Drain');
+  await button(page, 'Drain').click();
+  await confirm('Drain');
   await repair('Resume');
   await close(page);
 });

@@ -8,7 +8,7 @@ test('an owner gets a service on some machines, and a reviewer the whole cluster
   const page = await open('settings');
   const session = await api(page, 'GET', '/auth/session');
   const added = [];
-  const ruleOf = (request) => ({ id: request.action, ports: [], warnings: [], machines: ['web-1'], ...request });
+  const ruleOf = (request) => ({ id: request.action, nodes: [], labels: [], ports: [], warnings: [], machines: ['web-1'], ...request });
   const responses = { '/auth/session': { ...session, network_mode: true }, '/admin/users': { users: [{ name: 'eve', role: 'viewer', created: session.expires_at }] }, '/admin/join-tokens': { tokens: [] }, '/admin/sso': {} };
   await page.route((url) => url.pathname in responses, (route) => route.fulfill({ json: responses[new URL(route.request().url()).pathname] }));
   await page.route('**/admin/rules', (route) => {
@@ -33,7 +33,7 @@ test('an owner gets a service on some machines, and a reviewer the whole cluster
   await form.getByLabel('Action').selectOption('review');
   await form.getByRole('textbox', { name: 'Labels' }).waitFor({ state: 'detached' });
   await add('It allows no change', /p2p_admin allow eve review$/);
-  assert.deepEqual(added, [{ user: 'eve', action: 'own:shop', nodes: [], labels: ['team=shop'] }, { user: 'eve', action: 'review', nodes: [], labels: [] }]);
+  assert.deepEqual(added, [{ user: 'eve', action: 'own:shop', labels: ['team=shop'] }, { user: 'eve', action: 'review' }]);
   await row(page, 'own:shop').getByText('machines with the label team=shop').waitFor();
   await row(page, 'review').getByText('the whole cluster').waitFor();
   await checkLook(page, 'rule-form');

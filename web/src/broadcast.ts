@@ -22,7 +22,10 @@ export interface Order {
 
 export const numberOr = (text: string): string | number => (/^\d+$/.test(text) ? Number(text) : text);
 
-export async function broadcast(order: Order, update: (row: Row) => void, signal: AbortSignal): Promise<void> {
+/** Returns the roaming machines that were not reached, which the node does not count as failures. */
+export async function broadcast(order: Order, update: (row: Row) => void, signal: AbortSignal): Promise<string[]> {
+  let away: string[] = [];
+  if (order.nodes.length === 0) return away;
   for (const node of order.nodes) update({ node, outcome: 'calling' });
   const body = {
     method: order.method,
@@ -37,8 +40,10 @@ export async function broadcast(order: Order, update: (row: Row) => void, signal
     for await (const line of lines(response, order.exact, heard)) {
       const row = line as Record<string, Json>;
       if (typeof row['node_id'] === 'string') update(rowOf(row));
+      else if (row['summary']) away = (row['summary'] as { away?: string[] }).away ?? [];
     }
   }, signal);
+  return away;
 }
 
 export function rowOf(row: Record<string, Json>): Row {

@@ -11,11 +11,18 @@ export const isRolling = (deployment: Deployment): boolean => deployment.rollout
 /** A rollback then returns each node to what it had. */
 export const isUnfinished = (deployment: Deployment): boolean => isRolling(deployment) || deployment.rollout.status === 'failed';
 
+/** The version that the current one has replaced. Null if a rollback or a failure lies between them. */
+export function replacedVersion({ package: current, previous, recent = [] }: Deployment): string | null {
+  const other = recent.find((past) => past.package !== current || past.outcome !== 'done' || past.kind === 'rollback');
+  return other?.package === previous && other.outcome === 'done' ? previous : null;
+}
+
 /** That of the rollout, and once it is done, that of the copies. */
 export function statusOf(deployment: Deployment): string {
   if (deployment.rollout.status !== 'done') return deployment.rollout.status;
-  if (deployment.package === null) return 'removed';
   if (deployment.rollout.on_trial) return 'on_trial';
+  if (deployment.unmet?.length) return deployment.package === null ? 'pending' : 'degraded';
+  if (deployment.package === null) return 'removed';
   const { n, total } = copyCount(deployment);
   return n < total || unready(deployment).length > 0 ? 'degraded' : 'done';
 }
@@ -52,7 +59,7 @@ export function copyCount(deployment: Deployment): Count {
 export function isComplete(deployment: Deployment): boolean {
   const { n, total } = copyCount(deployment);
   const isOpen = (node: DeployedNode) => node.pending || node.unresponsive;
-  return n >= total && !deployment.copies?.shortfall && !deployment.rollout.on_trial && ![...unready(deployment), ...differing(deployment), ...deployment.nodes.filter(isOpen)].length;
+  return n >= total && !deployment.unmet?.length && !deployment.copies?.shortfall && !deployment.rollout.on_trial && ![...unready(deployment), ...differing(deployment), ...deployment.nodes.filter(isOpen)].length;
 }
 
 export interface Step {

@@ -4,6 +4,7 @@ import { numberOr } from './broadcast.ts';
 import { withoutEscapes } from './escapes.ts';
 import { groupsBy } from './groups.ts';
 import { append } from './ring.ts';
+import { acceptMember, type Planned, planWithRisks } from './risks.ts';
 import { texts } from './texts.ts';
 
 const t = texts({
@@ -70,6 +71,9 @@ const pathOf = (id: string) => path`/jobs/${id}`;
 export function targetMembers({ nodes, batch, maxFailures }: { nodes: string[]; batch: string; maxFailures: string }): object {
   return { select: { nodes }, ...(batch ? { batch: numberOr(batch) } : {}), ...(maxFailures ? { max_failures: numberOr(maxFailures) } : {}) };
 }
+
+export const planJob = (request: object, route = '/jobs'): Promise<Planned<Plan>> =>
+  planWithRisks((accept) => post<Plan>(route, { ...request, ...acceptMember(accept), dry_run: true }));
 
 /** The id of the new job; empty if a retry has nothing to do. */
 export async function startJob(request: object, route = '/jobs'): Promise<string> {

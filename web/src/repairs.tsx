@@ -1,10 +1,10 @@
 // The changes that help with a problem. Each asks first, and passes a sentence about what has happened to `done`.
 import { ApiError, path, post, query, type Schemas } from './api.ts';
-import { type Plan, startJob } from './jobs.ts';
+import { planJob, startJob } from './jobs.ts';
 import { reloadServices } from './live.ts';
-import { ask } from './parts/dialog.tsx';
+import { type Act, ask } from './parts/dialog.tsx';
 import { askWithImpact } from './parts/impact.ts';
-import { confirmPlan } from './parts/job_plan.tsx';
+import { type Answer, confirmPlan } from './parts/job_plan.tsx';
 import { optionsOf } from './selection.ts';
 import { texts } from './texts.ts';
 import { dateAndTime } from './units.ts';
@@ -13,7 +13,7 @@ const t = texts({
   en: {
     reload: 'Reload', enable: 'Enable', disable: 'Disable', rollback: 'Roll back', resume: 'Resume', retry: 'Retry', dismiss: 'Dismiss', mute: 'Mute',
     reloadEffect: 'The service will be reloaded from its folder. Calls will wait until the reload is complete.', enableEffect: 'The service will start.',
-    disableEffect: 'The service will stop, and its methods will be unavailable until you enable it.',
+    disableEffect: 'The copies on these nodes will stop, and stay stopped until you enable them.', which: 'Copies', choose: 'Choose', all: 'All {n} copies', chooseEffect: 'The service has several copies. Choose which of them to stop.',
     reloadDone: 'Reloaded {service} on {nodes}.', enableDone: 'Enabled {service} on {nodes}.', disableDone: 'Disabled {service} on {nodes}.',
     partly: 'It succeeded on {n} of {total}', unlisted: 'the node is not available',
     resumeEffect: 'These nodes will accept calls again.', resumeDone: 'Resumed {nodes}.',
@@ -26,7 +26,7 @@ const t = texts({
   ru: {
     reload: 'Перезагрузить', enable: 'Включить', disable: 'Отключить', rollback: 'Вернуть прежнюю', resume: 'Вернуть', retry: 'Повторить', dismiss: 'Снять проблему', mute: 'Заглушить',
     reloadEffect: 'Сервис загрузится из своей папки заново. Вызовы подождут.', enableEffect: 'Сервис запустится.',
-    disableEffect: 'Сервис остановится, его методы нельзя будет вызвать, пока его не включат.',
+    disableEffect: 'Копии на этих узлах остановятся и не запустятся, пока их не включат.', which: 'Копии', choose: 'Выберите', all: 'Все копии ({n})', chooseEffect: 'У сервиса несколько копий. Выберите, какие остановить.',
     reloadDone: 'Сервис {service} перезагружен на {nodes}.', enableDone: 'Сервис {service} включён на {nodes}.', disableDone: 'Сервис {service} отключён на {nodes}.',
     partly: 'Выполнено на {n} из {total}', unlisted: 'узел недоступен',
     resumeEffect: 'Эти узлы снова будут принимать вызовы.', resumeDone: 'Возвращены в работу: {nodes}.',
@@ -51,6 +51,33 @@ function throwIfAny(nodes: string[], errors: (string | null)[]): void {
 }
 
 export function commandService(what: ServiceCommand, service: string, nodes: string[], done: Done): void {
+  if (what === 'disable' && nodes.length > 1) chooseCopies(service, nodes, done);
+  else if (nodes.length > 0) askAboutCopies(what, service, nodes, done); // a request without a node would reach them all
+}
+
+const allCopies = '*';
+
+/** Nothing is chosen at first, so that one click cannot stop every copy. */
+function chooseCopies(service: string, possible: string[], done: Done, chosen = ''): void {
+  const details = (
+    <p>
+      <label>
+        {t('which')}
+        <select required onChange={(event) => chooseCopies(service, possible, done, event.currentTarget.value)}>
+          <option value="" selected={!chosen} disabled>{t('choose')}</option>
+          {[...possible, allCopies].map((one) => <option key={one} value={one} selected={one === chosen}>{one === allCopies ? t('all', { n: possible.length }) : one}</option>)}
+        </select>
+      </label>
+    </p>
+  );
+  const nodes = chosen === allCopies ? possible : [chosen];
+  // Until the plan of a choice has arrived, the question cannot be answered.
+  const choice: Act = { title: t('disable'), danger: true, effect: t('chooseEffect'), nodes: [], command: `p2p_admin service disable ${service} --node NODE`, details };
+  ask(choice);
+  if (chosen) askAboutCopies('disable', service, nodes, done, { details, replaces: choice });
+}
+
+function askAboutCopies(what: ServiceCommand, service: string, nodes: string[], done: Done, more: { details?: Act['details']; replaces?: Act } = {}): void {
   const act = { title: t(what), danger: what === 'disable', effect: t(`${what}Effect`), nodes, command: ['p2p_admin service', what, service, ...optionsOf('node', nodes)].join(' ') };
   const target = `${path`/admin/services/${service}/${what}`}?${query({ node: nodes })}`;
   // The status is 200 even if every node has failed.
@@ -60,7 +87,7 @@ export function commandService(what: ServiceCommand, service: string, nodes: str
     throwIfAny(nodes, rows.map((row) => (row?.success ? null : (row?.error?.message ?? t('unlisted')))));
     done(t(`${what}Done`, { service, nodes: nodes.join(', ') }));
   };
-  if (what === 'disable') void askWithImpact({ ...act, verb: 'POST', target, body: {}, done: conclude });
+  if (what === 'disable') void askWithImpact({ ...act, ...more, verb: 'POST', target, body: {}, done: conclude });
   else ask({ ...act, run: () => post<Schemas['NodeResults']>(target).then(conclude) });
 }
 
@@ -76,16 +103,16 @@ export function resumeNodes(nodes: string[], done: Done): void {
 /** Opens the page of the new job. `job` is null for a run that never started. */
 export async function retryRun(runbook: string, job: string | null): Promise<void> {
   const route = job ? path`/jobs/${job}/retry` : '/jobs';
-  const plan = await post<Plan>(route, { ...(job ? {} : { runbook }), dry_run: true });
+  const { plan, risks } = await planJob(job ? {} : { runbook }, route);
   const left = plan.left_unknown?.join(', ');
   const nothing = new ApiError({ title: t('nothing'), status: 409, detail: left ? t('unknown', { nodes: left }) : '' });
   if (plan.nodes.length === 0) throw nothing;
-  const start = async (nodes: string[], env?: Record<string, string>) => {
-    const id = await startJob(job ? { nodes, env } : { runbook, select: { nodes } }, route);
+  const start = async (nodes: string[], answer: Answer) => {
+    const id = await startJob({ ...(job ? { nodes } : { runbook, select: { nodes } }), ...answer }, route);
     if (!id) throw nothing;
     return id;
   };
-  confirmPlan(plan, { title: t('retry'), effect: t('retryEffect'), command: job ? `p2p_admin jobs retry ${job}` : `p2p_admin run --runbook ${runbook}`, start });
+  confirmPlan({ plan, risks }, { title: t('retry'), effect: t('retryEffect'), command: job ? `p2p_admin jobs retry ${job}` : `p2p_admin run --runbook ${runbook}`, start });
 }
 
 export function dismissRun(runbook: string, done: Done): void {

@@ -27,6 +27,10 @@ export function termsOf(text: string): string[] {
   return terms.map((term) => term.replace(/\s*(!=|[<>]=?|=)\s*/, '$1').replaceAll('"', ''));
 }
 
+/** The members of a request. A node refuses an empty one. */
+export const selectorMembers = (nodes: string[], labels: string[]): { nodes?: string[]; labels?: string[] } =>
+  ({ ...(nodes.length > 0 ? { nodes } : {}), ...(labels.length > 0 ? { labels } : {}) });
+
 export const optionsOf = (name: string, words: string[]): string[] => words.map((word) => `--${name} ${quoted(word)}`);
 export const selectionOptions = ({ label, where }: Selection): string[] => [...optionsOf('label', label), ...optionsOf('where', where)];
 

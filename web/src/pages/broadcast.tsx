@@ -10,12 +10,14 @@ import { nodes } from '../live.ts';
 import type { Method } from '../model.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { Fields, givenParameters, SecretSwitch, shownParameters } from '../parts/form.tsx';
+import { Icon } from '../parts/icon.tsx';
 import { useDocument, useExactDocument } from '../parts/loaded.ts';
+import { Names } from '../parts/names.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { Status } from '../parts/status.tsx';
+import { lookOf, Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { TargetPicker, useTargets } from '../parts/targets.tsx';
+import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
 import { ValueView } from '../parts/value.tsx';
 import { parameter, setParameters } from '../route.ts';
 import { allowedMachines } from '../rules.ts';
@@ -25,11 +27,13 @@ import { number, texts } from '../texts.ts';
 const t = texts({
   en: {
     title: 'Broadcast', method: 'Method', run: { one: 'Call on {n} node', other: 'Call on {n} nodes' }, stop: 'Cancel',
+    complete: 'The broadcast is complete: {n} of {total} succeeded.', incomplete: 'The broadcast is incomplete: {n} of {total} succeeded.', away: 'Roaming machines that are away:',
     node: 'Node', state: 'State', time: 'Duration', answer: 'Result', retry: { one: 'Retry the failed node', other: 'Retry the {n} failed nodes' }, answers: 'Results',
     same: { one: '{n} node: {names}', other: '{n} nodes with the same result: {names}' }, role: 'Broadcasts require the operator role, and this method requires the {role} role.', rows: 'Results by node',
   },
   ru: {
     title: 'Рассылка', method: 'Метод', run: { one: 'Вызвать на {n} узле', other: 'Вызвать на {n} узлах' }, stop: 'Отменить', node: 'Узел', state: 'Состояние', time: 'Время', answer: 'Ответ',
+    complete: 'Рассылка выполнена: успешно {n} из {total}.', incomplete: 'Рассылка выполнена не полностью: успешно {n} из {total}.', away: 'Мобильные машины не на связи:',
     retry: { one: 'Повторить на {n} узле со сбоем', other: 'Повторить на {n} узлах со сбоем' }, answers: 'Ответы',
     same: { one: '{n} узел: {names}', few: '{n} узла с одним ответом: {names}', many: '{n} узлов с одним ответом: {names}', other: '{n} узла с одним ответом: {names}' },
     role: 'Вызовы на многих узлах требуют роли operator, а этот метод — роли {role}.', rows: 'Узлы и их ответы',
@@ -61,24 +65,26 @@ export function Broadcast() {
 function Sender({ method }: { method: Method }) {
   const [params, setParams] = useState(() => givenParameters(method.params_schema));
   const [rows, setRows] = useState<Row[]>([]);
+  const [away, setAway] = useState<string[]>([]);
   const [error, setError] = useState<unknown>(null);
   const running = useRef<AbortController | null>(null);
   const [busy, setBusy] = useState(false);
-  const offering = (nodes.value ?? []).filter((node) => node.status !== 'left' && (method.nodes.includes(node.node_id) || node.status !== 'alive'));
+  const offering = fleetOf(nodes.value).filter((node) => method.nodes.includes(node.node_id) || node.status !== 'alive');
   const machines = allowedMachines(method.role === 'admin' ? 'admin' : 'operator', `call:${method.method}`);
   const targets = useTargets(offering, machines);
   const { nodes: chosen, batch, maxFailures } = targets;
   const allowed = machines?.size !== 0;
 
-  const run = async (to: string[]) => {
+  const run = async (to: string[], isRetry = false) => {
     running.current = new AbortController();
     setBusy(true);
     setError(null);
-    setRows((before) => before.filter((row) => to.length < before.length && !to.includes(row.node)));
+    setAway([]);
+    setRows((before) => (isRetry ? before.filter((row) => !to.includes(row.node)) : []));
     const update = (row: Row) => setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
     let unanswered = 'unknown'; // the call may have run
     try {
-      await broadcast({ method: method.method, params, nodes: to, batch, maxFailures, exact: true }, update, running.current.signal);
+      setAway(await broadcast({ method: method.method, params, nodes: to, batch, maxFailures, exact: true, skipOff: true }, update, running.current.signal));
     } catch (problem) {
       if (isRefusal(problem)) unanswered = 'skipped';
       if (!running.current.signal.aborted) setError(problem);
@@ -99,13 +105,25 @@ function Sender({ method }: { method: Method }) {
         <div class="row">
           <button class="primary" disabled={busy || !targets.isReady}>{t('run', { n: chosen.length })}</button>
           {busy && <button type="button" onClick={() => running.current?.abort()}>{t('stop')}</button>}
-          {!busy && failed.length > 0 && <button type="button" onClick={(event) => event.currentTarget.form!.reportValidity() && run(failed)}>{t('retry', { n: failed.length })}</button>}
+          {!busy && failed.length > 0 && <button type="button" onClick={(event) => event.currentTarget.form!.reportValidity() && run(failed, true)}>{t('retry', { n: failed.length })}</button>}
         </div>
         <CommandLine command={command} />
       </form>
       {error !== null && <ProblemBox error={error} />}
+      {rows.length > 0 && !busy && <Verdict rows={rows} away={away} />}
       {rows.length > 0 && <Answers rows={rows} name={method.method.replace('/', '.')} />}
     </>
+  );
+}
+
+function Verdict({ rows, away }: { rows: Row[]; away: string[] }) {
+  const n = rows.filter((row) => row.outcome === 'ok').length;
+  const isComplete = n > 0 && n + away.length === rows.length;
+  const { tone, icon } = lookOf(isComplete ? 'ok' : 'failed');
+  return (
+    <p class={`note ${tone}`} role="status">
+      <b><Icon of={icon} /> {t(isComplete ? 'complete' : 'incomplete', { n, total: rows.length })}</b> {away.length > 0 && <>{t('away')} <Names of={away} /></>}
+    </p>
   );
 }
 

@@ -1,7 +1,7 @@
 // What should run where, what does, and who said so; of one service also its rollout, step by step.
 import { useState } from 'preact/hooks';
 import { path, type Schemas } from '../api.ts';
-import { copyCount, type DeployedNode, type Deployment, differing, isRolling, isUnfinished, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../deployments.ts';
+import { copyCount, type DeployedNode, type Deployment, differing, isRolling, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../deployments.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { Back, WarningIcon } from '../parts/icon.tsx';
@@ -13,7 +13,7 @@ import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { repairTitle } from '../repairs.tsx';
-import { planRollback } from '../rollback.tsx';
+import { planRollback, whyNoRollback } from '../rollback.tsx';
 import { link } from '../route.ts';
 import { mayByRoleOrRule } from '../rules.ts';
 import { machinesText } from '../selection_text.ts';
@@ -25,7 +25,7 @@ const t = texts({
     title: 'Deployments', role: 'Viewing deployments requires the operator role.', none: 'No services have been deployed yet. To deploy a service folder to all nodes, run:', service: 'Service', version: 'Version', runs: 'Running on', of: '{n} of {total}',
     by: 'User', at: 'Time', all: 'All deployments', about: 'Version {version}, deployed by {by} on {at}', removed: 'Removed by {by} on {at}', where: 'Target nodes', page: 'Crashes, log and charts', before: 'Previous version', remove: 'Remove',
     removeEffect: 'The service {service} will be stopped and its folder removed from these nodes. Calls to it will fail.',
-    noBefore: 'There is no previous version.', steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
+    steps: 'Steps', step: 'Step {n}', running: '{n} of {total} running', healthy: ', healthy for {time}', node: 'Node', wanted: 'Desired version', has: 'Running version', state: 'State', why: 'Reason', nodes: 'Nodes',
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back', copies: 'Copies', onEach: 'one on every matching node',
     unready: 'The copy on {node} is not ready: {why}', replace: 'Unhealthy copies are replaced after', failover: 'Failover time', data: 'Machines with data',
     edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}', trial: 'This version is on trial until one copy has passed.',
@@ -34,7 +34,7 @@ const t = texts({
     title: 'Развёртывания', role: 'Для развёртываний нужна роль operator.', none: 'Пока ничего не развёрнуто. Так папка сервиса попадёт на все узлы:', service: 'Сервис', version: 'Версия', runs: 'Работает', of: '{n} из {total}',
     by: 'Кто', at: 'Когда', all: 'Все развёртывания', about: '{version}, развёрнуто пользователем {by}, {at}', removed: 'Удалено пользователем {by}, {at}', where: 'На узлах', page: 'Сбои, лог и графики', before: 'Прежняя версия', remove: 'Удалить',
     removeEffect: 'Сервис {service} остановится, его папка будет удалена с этих узлов. Его вызовы перестанут работать.',
-    noBefore: 'Прежней версии нет.', steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
+    steps: 'Шаги', step: 'Шаг {n}', running: 'работает {n} из {total}', healthy: ', исправен {time}', node: 'Узел', wanted: 'Должна быть', has: 'Работает', state: 'Состояние', why: 'Причина', nodes: 'Узлы',
     other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней', copies: 'Копии', onEach: 'по одной на каждом подходящем узле',
     unready: 'Копия на {node} не готова: {why}', replace: 'Неисправные копии заменяются через', failover: 'Время переключения', data: 'Машины с данными',
     edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}', trial: 'Версия на испытании, пока одна копия не пройдёт проверку.',
@@ -53,19 +53,25 @@ export function Deployments() {
   );
 }
 
-export function Differences({ deployment }: { deployment: Deployment }) {
+const Gap = ({ text }: { text: string }) => <div class="warn"><span class="wrap"><WarningIcon /> <Sentence text={text} /></span></div>;
+
+/** After a rollout, the node says what is missing. Otherwise, the page compares the nodes itself. */
+function gapsOf(deployment: Deployment): string[] {
+  if (deployment.rollout.status === 'done' && deployment.unmet?.length) return deployment.unmet;
   const version = (hash: string | null) => (hash ? shortHash(hash) : t('nothing'));
+  return [
+    ...(deployment.copies?.shortfall ? [deployment.copies.shortfall] : []),
+    ...(deployment.proxy_problems ?? []),
+    ...unready(deployment).map((node) => t('unready', { node: node.node_id, why: node.unready_reason ?? '' })),
+    ...differing(deployment).map((node) => t('other', { node: node.node_id, has: version(node.running), wanted: version(wantedOn(deployment, node)) })),
+  ];
+}
+
+export function Differences({ deployment }: { deployment: Deployment }) {
   return (
     <>
-      {deployment.copies?.shortfall && <div class="warn"><WarningIcon /> <Sentence text={deployment.copies.shortfall} /></div>}
       {deployment.rollout.on_trial && <div>{t('trial')}</div>}
-      {deployment.proxy_problems?.map((text) => <div key={text} class="warn"><span class="wrap"><WarningIcon /> <Sentence text={text} /></span></div>)}
-      {unready(deployment).map((node) => (
-        <div key={node.node_id} class="warn"><span class="wrap"><WarningIcon /> <Sentence text={t('unready', { node: node.node_id, why: node.unready_reason ?? '' })} /></span></div>
-      ))}
-      {differing(deployment).map((node) => (
-        <div key={node.node_id} class="warn"><WarningIcon /> {t('other', { node: node.node_id, has: version(node.running), wanted: version(wantedOn(deployment, node)) })}</div>
-      ))}
+      {gapsOf(deployment).map((text) => <Gap key={text} text={text} />)}
       {deployment.nodes.filter((node) => node.edits).map((node) => (
         <div key={node.node_id} class="warn"><WarningIcon /> {t('edited', { node: node.node_id, files: node.edits ?? '' })}</div>
       ))}
@@ -150,7 +156,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
       {(deployment.package !== null || isRolling(deployment)) && (
         <div class="row">
           <ActButton needs="admin" byRule={mayChange} disabled={!deployment.can_roll_back} onClick={goBack}>{repairTitle('rollback')}</ActButton>
-          {!isUnfinished(deployment) && !deployment.can_roll_back && <small class="mute">{t('noBefore')}</small>}
+          {whyNoRollback(deployment) && <small class="mute">{whyNoRollback(deployment)}</small>}
           <ActButton needs="admin" byRule={mayChange} danger onClick={remove}>{t('remove')}</ActButton>
         </div>
       )}

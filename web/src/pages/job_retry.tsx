@@ -1,10 +1,10 @@
 // Retries a job that has ended. The node chooses the machines and keeps the options.
 import { useState } from 'preact/hooks';
 
-import { ApiError, path, post } from '../api.ts';
-import { type Job, type Plan, startJob } from '../jobs.ts';
+import { ApiError, path } from '../api.ts';
+import { type Job, planJob, startJob } from '../jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
-import { confirmPlan, ForceSwitch, OutageSwitch, Switch, useServiceCare } from '../parts/job_plan.tsx';
+import { type Answer, confirmPlan, ForceSwitch, ServicesSwitch, Switch } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { texts } from '../texts.ts';
 
@@ -24,19 +24,18 @@ const t = texts({
 export function Retry({ job, isInList }: { job: Job; isInList?: boolean }) {
   const [unknown, setUnknown] = useState(false);
   const [offersUnknown, setOffersUnknown] = useState(job.nodes?.some((node) => node.outcome === 'unknown'));
-  const [outage, setOutage] = useState(false);
   const [force, setForce] = useState(false);
-  const care = useServiceCare(job.keep_available ? ['keep_available', 'ignore_services'] : undefined);
+  const [ignoresServices, setIgnoresServices] = useState(false);
   const [note, setNote] = useState('');
   const [error, setError] = useState<unknown>(null);
-  const command = ['p2p_admin jobs retry', job.job_id, unknown && '--unknown', outage && '--allow-outage', force && '--force', care.option].filter(Boolean).join(' ');
+  const command = ['p2p_admin jobs retry', job.job_id, unknown && '--unknown', force && '--force', ignoresServices && '--ignore-services'].filter(Boolean).join(' ');
   if (job.stdin) return <><p class="mute">{t('stdin')}</p><CommandLine command={`${command} --stdin < FILE`} /></>;
 
   const route = path`/jobs/${job.job_id}/retry`;
-  const options = { unknown, allow_outage: outage, ...(force ? { force } : {}), ...care.members };
+  const options = { unknown, ...(force ? { force } : {}), ...(ignoresServices ? { ignore_services: true } : {}) };
   const restarts = job.kind === 'reboot' || job.kind === 'upgrade' || (job.patch?.reboot && !job.patch.preview);
-  const start = async (nodes: string[], env?: Record<string, string>) => {
-    const id = await startJob({ ...options, nodes, ...(env ? { env } : {}) }, route);
+  const start = async (nodes: string[], answer: Answer) => {
+    const id = await startJob({ ...options, nodes, ...answer }, route);
     if (!id) throw new ApiError({ title: t('nothing'), status: 409 }); // another retry has succeeded since the plan
     return id;
   };
@@ -44,11 +43,11 @@ export function Retry({ job, isInList }: { job: Job; isInList?: boolean }) {
     setNote('');
     setError(null);
     try {
-      const plan = await post<Plan>(route, { ...options, dry_run: true });
+      const { plan, risks } = await planJob(options, route);
       const left = plan.left_unknown?.join(', ');
       if (left) setOffersUnknown(true); // perhaps of another attempt
       if (plan.nodes.length === 0) setNote(`${t('nothing')} ${left ? t('left', { names: left }) : ''}`);
-      else confirmPlan(plan, { title: t('title'), effect: t('effect'), warnings: unknown ? [t('twice')] : [], command, start });
+      else confirmPlan({ plan, risks }, { title: t('title'), effect: t('effect'), warnings: unknown ? [t('twice')] : [], command, start });
     } catch (problem) {
       if (problem instanceof ApiError && problem.problem.code === 'method_not_found') setNote(t('old', { command }));
       else setError(problem);
@@ -68,8 +67,7 @@ export function Retry({ job, isInList }: { job: Job; isInList?: boolean }) {
         <button type="button" onClick={propose}>{t('retry')}</button>
         {offersUnknown && <Switch title={t('unknown')} isOn={unknown} change={setUnknown} />}
         {restarts && <ForceSwitch isOn={force} change={setForce} />}
-        {restarts && <OutageSwitch isOn={outage} change={setOutage} />}
-        {restarts && care.field}
+        {restarts && <ServicesSwitch isOn={ignoresServices} change={setIgnoresServices} />}
       </div>
       {note && <p class="note warn" role="status">{note}</p>}
       {error !== null && <ProblemBox error={error} />}

@@ -32,7 +32,7 @@ import { NodeShell } from './shell.tsx';
 
 const t = texts({
   en: {
-    all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it. Services with a number of copies move to other nodes first.',
+    all: 'All nodes', drain: 'Drain', resume: 'Resume', forget: 'Forget', drainEffect: 'The node will finish its running calls and reject new ones until you resume it, even after a restart. Services with a number of copies move to other nodes first.',
     stuck: '{service} cannot move: {why}', resumeEffect: 'The node will accept calls again.', forgetEffect: 'The machine will be removed from the inventory, and its name can be reused. If it reconnects, it will be listed again.',
     traffic: 'Call rate and duration', calls: 'calls', errors: 'errors', slow: '95th percentile', services: 'Services',
     address: 'Address', role: 'Role', version: 'Version', started: 'Started', seen: 'Last seen', tags: 'Tags', logs: 'View log', rebootIt: 'Reboot the machine', about: 'About this node',
@@ -41,7 +41,7 @@ const t = texts({
     hostname: 'Host name', 'os.name': 'Operating system', kernel: 'Kernel', arch: 'Architecture', 'cpu.model': 'Processor', 'cpu.count': 'CPUs', 'memory.total': 'Memory', virtualization: 'Virtualisation', boot_time: 'Booted', addresses: 'Addresses',
   },
   ru: {
-    all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут. Сначала сервисы с заданным числом копий переедут на другие узлы.',
+    all: 'Все узлы', drain: 'Вывести', resume: 'Вернуть', forget: 'Забыть', drainEffect: 'Узел закончит текущие вызовы и не примет новых, пока его не вернут, даже после перезапуска. Сначала сервисы с заданным числом копий переедут на другие узлы.',
     stuck: '{service} не может переехать: {why}', resumeEffect: 'Узел снова принимает вызовы.', forgetEffect: 'Узел удаляется из списка машин, его имя освобождается. Если он вернётся, то появится снова.',
     traffic: 'Вызовы и их длительность', calls: 'вызовы', errors: 'ошибки', slow: '95-й процентиль', services: 'Сервисы',
     address: 'Адрес', role: 'Роль', version: 'Версия', started: 'Запущен', seen: 'Последний ответ', tags: 'Теги', logs: 'Его лог', rebootIt: 'Перезагрузить машину', about: 'Об этом узле',
@@ -64,7 +64,7 @@ function order(node: Node, what: Order, report: (remarks: string[]) => void): vo
   const target = path`/admin/nodes/${node_id}`;
   if (what === 'drain') void askWithImpact({ ...act, verb: 'POST', target: `${target}/drain?wait=2s`, body: {}, isPending: isMoving, done: (drained) => report(remarksOf(drained)) });
   else if (what === 'resume') ask({ ...act, run: () => post(`${target}/resume`).then(() => report([])) });
-  else void askToRemove({ ...act, mayKeepAvailable: false, run: () => send('DELETE', target) });
+  else void askToRemove({ ...act, run: () => send('DELETE', target) });
 }
 
 const tabs = ['summary', 'facts', 'packages', 'processes', 'units', 'jobs', 'journal', 'shell'] as const;

@@ -6,6 +6,7 @@ import { wordsOf } from '../globs.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { parameter, setParameters } from '../route.ts';
+import { selectorMembers } from '../selection.ts';
 import { machinesText } from '../selection_text.ts';
 import { texts } from '../texts.ts';
 import { dateAndTime } from '../units.ts';
@@ -40,14 +41,14 @@ export function Mutes({ mutes, changed }: { mutes: Mute[]; changed: Changed }) {
   };
   const submit = (event: Event) => {
     event.preventDefault();
-    change('/notify/mute', { nodes, labels, duration_ms: hours * hour });
+    change('/notify/mute', { ...selectorMembers(nodes, labels), duration_ms: hours * hour });
   };
   const columns: Column<Mute>[] = [
     { id: 'nodes', title: t('nodes'), value: nameOf },
     { id: 'count', title: t('count'), value: (mute) => mute.machines },
     { id: 'until', title: t('until'), value: (mute) => mute.until, cell: (mute) => dateAndTime(mute.until) },
     { id: 'by', title: t('by'), value: (mute) => mute.by },
-    { id: 'end', title: '', value: () => '', cell: (mute) => <button type="button" class="small" disabled={busy} onClick={() => change('/notify/unmute', { nodes: mute.nodes, labels: mute.labels })}>{t('unmute')}</button> },
+    { id: 'end', title: '', value: () => '', cell: (mute) => <button type="button" class="small" disabled={busy} onClick={() => change('/notify/unmute', selectorMembers(mute.nodes, mute.labels))}>{t('unmute')}</button> },
   ];
   const field = (name: 'nodes' | 'labels', example: string) => (
     <label class="field">{t(name)} <input autocapitalize="none" spellcheck={false} placeholder={example} value={parameter(name)} onInput={(event) => setParameters({ [name]: event.currentTarget.value })} /></label>

@@ -1,14 +1,14 @@
 // The updates that wait on each machine, and a job that installs them after showing the node's plan.
 import { useState } from 'preact/hooks';
 
-import { post, type Schemas } from '../api.ts';
+import type { Schemas } from '../api.ts';
 import { factsPath, listOf, type MachineFacts, plainFact } from '../facts.ts';
-import { milliseconds, type Plan, startJob, targetMembers } from '../jobs.ts';
+import { milliseconds, planJob, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue } from '../parts/fact.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
-import { confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
+import { type Answer, confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
 import { useEvery, useList } from '../parts/loaded.ts';
 import { Names } from '../parts/names.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -102,9 +102,9 @@ function PatchForm({ targets }: { targets: Targets }) {
       ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}),
       ...(wait ? { wait_offline_ms: milliseconds(wait) } : {}),
     };
-    const start = (planned: string[]) => startJob({ ...request, select: { nodes: planned } });
+    const start = (planned: string[], answer: Answer) => startJob({ ...request, ...answer, select: { nodes: planned } });
     const warnings = reboot ? [t('reboots')] : [];
-    post<Plan>('/jobs', { ...request, dry_run: true }).then((plan) => confirmPlan(plan, { title: t('confirm', { n: plan.nodes.length }), effect: t('effect'), danger: true, warnings, command, start }), setError);
+    planJob(request).then((planned) => confirmPlan(planned, { title: t('confirm', { n: planned.plan.nodes.length }), effect: t('effect'), danger: true, warnings, command, start })).catch(setError);
   };
   const preview = () => startJob({ patch: { security, preview: true }, select: { nodes: targets.nodes } }).then((id) => location.assign(link(['jobs', id])), setError);
   return (

@@ -1,11 +1,10 @@
 // Reboots machines as a job, after showing the node's plan.
 import { useState } from 'preact/hooks';
 
-import { post } from '../api.ts';
-import { milliseconds, type Plan, startJob, targetMembers } from '../jobs.ts';
+import { milliseconds, planJob, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
-import { confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
+import { type Answer, confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
 import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
@@ -36,8 +35,8 @@ export function Reboot() {
     event.preventDefault();
     setError(null);
     const request = { reboot: { if_needed: ifNeeded, ...(check ? { check } : {}) }, ...restart.members, ...targetMembers(targets), ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}) };
-    const start = (planned: string[]) => startJob({ ...request, select: { nodes: planned } });
-    post<Plan>('/jobs', { ...request, dry_run: true }).then((plan) => confirmPlan(plan, { title: t('confirm', { n: plan.nodes.length }), effect: t('effect'), danger: true, command, start }), setError);
+    const start = (planned: string[], answer: Answer) => startJob({ ...request, ...answer, select: { nodes: planned } });
+    planJob(request).then((planned) => confirmPlan(planned, { title: t('confirm', { n: planned.plan.nodes.length }), effect: t('effect'), danger: true, command, start })).catch(setError);
   };
   return (
     <>

@@ -14,7 +14,7 @@ import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import type { Rule } from '../rules.ts';
-import { optionsOf, termsOf } from '../selection.ts';
+import { optionsOf, selectorMembers, termsOf } from '../selection.ts';
 import { machinesText } from '../selection_text.ts';
 import { may } from '../session.ts';
 import { texts } from '../texts.ts';
@@ -97,15 +97,14 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
   const rule = {
     user,
     action: kind in objects ? `${kind}:${form.object.trim()}` : kind,
-    nodes: takesMachines ? wordsOf(form.nodes) : [],
-    labels: takesMachines ? termsOf(form.labels) : [],
+    ...(takesMachines ? selectorMembers(wordsOf(form.nodes), termsOf(form.labels)) : {}),
     ...(takesAccount && form.as.trim() ? { as: form.as.trim() } : {}),
     ...(form.ttl ? { ttl_seconds: (milliseconds(form.ttl) ?? 0) / 1000 } : {}),
     ...(kind === 'forward' ? { ports: wordsOf(form.ports).map(Number) } : {}),
   };
   const confirm = ({ rule: planned }: { rule: Rule }) => {
     const { machines, warnings } = planned;
-    const options = [...optionsOf('node', rule.nodes), ...optionsOf('label', rule.labels), ...optionsOf('as', rule.as ? [rule.as] : []), ...optionsOf('port', rule.ports?.map(String) ?? []), ...optionsOf('expires', wordsOf(form.ttl))];
+    const options = [...optionsOf('node', rule.nodes ?? []), ...optionsOf('label', rule.labels ?? []), ...optionsOf('as', rule.as ? [rule.as] : []), ...optionsOf('port', rule.ports?.map(String) ?? []), ...optionsOf('expires', wordsOf(form.ttl))];
     ask({
       title: t('add'),
       effect: `${t(effects[kind] ?? 'addEffect', { user, action: rule.action, service: form.object.trim() })} ${t('expires')}: ${expiryOf(planned)}.`,
@@ -132,7 +131,7 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
         {kind in objects && field('object', t(kind as 'unit'), objects[kind]!, { required: true })}
         {takesAccount && field('as', t('account'), 'postgres', { required: true })}
         {kind === 'forward' && field('ports', t('ports'), '5432', { required: true, pattern: String.raw`\d+([ ,]+\d+)*` })}
-        {takesMachines && field('nodes', t('nodes'), 'web-*', { required: rule.labels.length === 0 })}
+        {takesMachines && field('nodes', t('nodes'), 'web-*', { required: !rule.labels })}
         {takesMachines && field('labels', t('labels'), 'team=shop')}
         {field('ttl', t('ttl'), '30d', { pattern: String.raw`\d+[smhd]` })}
         <button>{t('add')}</button>

@@ -2,12 +2,11 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 
-import { post } from '../api.ts';
-import { milliseconds, type Plan, startJob, targetMembers } from '../jobs.ts';
+import { milliseconds, planJob, startJob, targetMembers } from '../jobs.ts';
 import { forgetAtLogout, nodes } from '../live.ts';
 import { AccountField, accountAmong } from '../parts/account.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
-import { confirmPlan, openJob } from '../parts/job_plan.tsx';
+import { type Answer, confirmPlan, openJob } from '../parts/job_plan.tsx';
 import { obstaclesOf } from '../parts/obstacles.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
@@ -71,10 +70,10 @@ function Starter() {
   const what = kind === 'command' ? ['--', quoted(text || 'uptime')] : ['--script FILE', ...(listed.length ? ['--', ...listed.map(quoted)] : [])];
   const command = ['p2p_admin run', account && `--as ${quoted(account)}`, service && `--in ${quoted(service)}`, targets.options, timeout && `--timeout ${timeout}`, folder && `--dir ${quoted(folder)}`, ...what].filter(Boolean).join(' ');
   const propose = async () => {
-    const start = () => startJob(request);
-    const plan = await post<Plan>('/jobs', { ...request, dry_run: true });
-    if ((targets.isNamed || count === 1) && obstaclesOf(plan).length === 0) return openJob(await start());
-    confirmPlan(plan, { title: t('run', { n: count }), effect: service ? t('effectIn', { service }) : t(account ? 'effectAs' : 'effect', { account }), command, start });
+    const start = (_: string[], answer: Answer) => startJob({ ...request, ...answer });
+    const planned = await planJob(request);
+    if ((targets.isNamed || count === 1) && obstaclesOf(planned.plan).length === 0 && planned.risks.length === 0) return openJob(await startJob(request));
+    confirmPlan(planned, { title: t('run', { n: count }), effect: service ? t('effectIn', { service }) : t(account ? 'effectAs' : 'effect', { account }), command, start });
   };
   const submit = async (event: Event) => {
     event.preventDefault();

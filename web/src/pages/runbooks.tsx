@@ -3,12 +3,13 @@ import { useState } from 'preact/hooks';
 
 import { path, post, query, type Schemas } from '../api.ts';
 import { wordsOf } from '../globs.ts';
-import { type Plan, startJob } from '../jobs.ts';
+import { planJob, startJob } from '../jobs.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Back } from '../parts/icon.tsx';
-import { confirmPlan, useServiceCare } from '../parts/job_plan.tsx';
+import { type Answer, confirmPlan } from '../parts/job_plan.tsx';
 import { useDocument, useEvery, useList } from '../parts/loaded.ts';
+import { Names } from '../parts/names.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Problems } from '../parts/problem_list.tsx';
 import { Sentence } from '../parts/sentence.tsx';
@@ -28,13 +29,13 @@ const t = texts({
     title: 'Runbooks', role: 'Runbooks require the admin role or a rule.', none: 'There are no runbooks.', name: 'Name', about: 'Description', schedule: 'Schedule', next: 'Next run (your time)', last: 'Last scheduled run',
     paused: 'Paused by {by}', pause: 'Pause', resume: 'Resume', due: 'Due', result: 'Result', job: 'Job', jobs: 'Jobs', reason: 'Reason', never: 'No run has been due yet.', pattern: 'must match the runbook’s format', formats: 'Formats of the parameters', nodes: 'Nodes',
     among: 'Leave empty for all machines {which}', one: 'It runs on one machine that has {service}', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition', services: 'Services that may start it',
-    lacking: 'The change has not yet reached {nodes}.',
+    accepts: 'Every run accepts these risks without asking:', lacking: 'The change has not yet reached {nodes}.',
   },
   ru: {
     title: 'Сценарии', role: 'Для сценариев нужна роль admin или правило.', none: 'Сценариев нет.', name: 'Имя', about: 'Описание', schedule: 'Расписание', next: 'Следующий запуск (ваше время)', last: 'Последний по расписанию',
     paused: 'Приостановлено: {by}', pause: 'Приостановить', resume: 'Возобновить', due: 'Время', result: 'Результат', job: 'Задание', jobs: 'Задания', reason: 'Причина', never: 'Запусков пока не было.', pattern: 'в формате, который задан в сценарии', formats: 'Форматы параметров', nodes: 'Узлы',
     among: 'пусто — все машины {which}', one: 'выполняется на одной машине с сервисом {service}', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение', services: 'Сервисы, которые могут его запускать',
-    lacking: 'Изменение ещё не дошло до {nodes}.',
+    accepts: 'Каждый запуск без вопроса принимает эти риски:', lacking: 'Изменение ещё не дошло до {nodes}.',
   },
 });
 
@@ -88,7 +89,6 @@ export function RunbookPage({ name }: { name: string }) {
 function Starter({ book }: { book: Runbook }) {
   const [typed, setTyped] = useState(new Map<string, string>());
   const [error, setError] = useState<unknown>(null);
-  const care = useServiceCare(['as_saved', 'keep_available']);
   // A forgotten value stays undefined, and is refused even if its pattern allows an empty one.
   const params = Object.fromEntries(book.params.map((one) => [one.name, typed.get(one.name) ?? one.default ?? undefined]));
   const selectors = Object.entries(book.select ?? {}).map(([key, terms]) => [key === 'status' ? key : key.replace(/s$/, ''), [terms].flat()] as const);
@@ -98,13 +98,13 @@ function Starter({ book }: { book: Runbook }) {
   const isLimited = own.length > 0 && own.length < selected.length;
   const words = wordsOf(parameter('nodes'));
   const nodes = words.length === 0 && isLimited ? own : words;
-  const command = ['p2p_admin run --runbook', book.name, ...Object.entries(params).map((pair) => quoted(pair.join('='))), ...optionsOf('node', nodes), care.option].filter(Boolean).join(' ');
+  const command = ['p2p_admin run --runbook', book.name, ...Object.entries(params).map((pair) => quoted(pair.join('='))), ...optionsOf('node', nodes)].join(' ');
   const propose = (event: Event) => {
     event.preventDefault();
     setError(null);
-    const request = (names: string[]) => ({ runbook: book.name, params, ...care.members, ...(names.length > 0 ? { select: { nodes: names } } : {}) });
-    const start = (planned: string[]) => startJob(request(planned));
-    post<Plan>('/jobs', { ...request(nodes), dry_run: true }).then((plan) => confirmPlan(plan, { title: t('run', { n: plan.nodes.length }), effect: book.description ?? '', command, start }), setError);
+    const request = (names: string[]) => ({ runbook: book.name, params, ...(names.length > 0 ? { select: { nodes: names } } : {}) });
+    const start = (planned: string[], answer: Answer) => startJob({ ...request(planned), ...answer });
+    planJob(request(nodes)).then((planned) => confirmPlan(planned, { title: t('run', { n: planned.plan.nodes.length }), effect: book.description ?? '', command, start })).catch(setError);
   };
   return (
     <form class="call" onSubmit={propose}>
@@ -120,7 +120,7 @@ function Starter({ book }: { book: Runbook }) {
         <input value={parameter('nodes')} autocapitalize="off" spellcheck={false} onInput={(event) => setParameters({ nodes: event.currentTarget.value })} />
       </label>
       {isLimited && <small>{t('limited')}</small>}
-      {(book.kind === 'reboot' || book.kind === 'patch') && <div class="row">{care.field}</div>}
+      {book.accept?.length > 0 && <p class="note warn">{t('accepts')} <Names of={book.accept} /></p>}
       <div class="row"><button class="primary">{t('plan')}</button></div>
       <CommandLine command={command} />
       {error !== null && <ProblemBox error={error} />}

@@ -8,6 +8,8 @@ import { useDocument, useEvery } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
+import { acceptMember, planWithRisks } from '../risks.ts';
+import { selectorMembers } from '../selection.ts';
 import { flagsText } from '../selection_text.ts';
 import { may } from '../session.ts';
 import { texts } from '../texts.ts';
@@ -33,21 +35,29 @@ type Change = Schemas['VariableChange'];
 type Listing = Schemas['Variables'];
 type Wanted = Schemas['VariableRequest'];
 
+/** The services that have the plain value which a new entry would replace. They share the new one. Replacing a secret is a risk instead. */
+async function sharersOf(wanted: Wanted): Promise<string[]> {
+  const entry = may('admin') ? await post<Change>('/vars', { ...wanted, dry_run: true }).then((plan) => plan.vars[0], () => undefined) : undefined;
+  return entry && !entry.secret ? entry.for : [];
+}
+
 /** An entry may also be for other services, which keep it. An owner can change only those that are not. */
 async function review(wanted: Wanted, service: string, onStarted: () => void): Promise<void> {
-  const entry = (await post<Change>('/vars', { ...wanted, ...(may('admin') ? {} : { for: [service] }), dry_run: true })).vars[0]!;
-  const body = { ...wanted, for: [...new Set([...entry.for, service])] };
-  const plan = await post<Change>('/vars', { ...body, dry_run: true });
+  const body = { ...wanted, for: [...new Set([...(wanted.for ?? (await sharersOf(wanted))), service])] };
+  const { plan, risks } = await planWithRisks((accept) => post<Change>('/vars', { ...body, ...acceptMember(accept), dry_run: true }));
+  const entry = plan.vars[0]!;
   const set = wanted.set?.[0];
   const words = set ? `set ${quoted(set.secret ? set.name : `${set.name}=${set.value}`)} --for ${body.for.join(',')}` : `rm ${entry.name}`;
   ask({
     title: t(set ? 'save' : 'remove'),
     danger: !set,
     effect: t('effect', { services: body.for.join(', ') }),
+    risks,
     warnings: plan.warnings ?? [],
+    notes: plan.notes ?? [],
     nodes: plan.nodes.map((node) => node.node_id),
     command: `p2p_admin var ${words} ${entry.selection}`,
-    run: () => post('/vars', body).then(onStarted),
+    run: (_, accept) => post('/vars', { ...body, ...acceptMember(accept) }).then(onStarted),
   });
 }
 
@@ -63,7 +73,7 @@ export function ServiceVars({ service }: { service: string }) {
   const actions = (entry: Entry) => (
     <>
       <button type="button" onClick={() => setEdited(entry)}>{t('edit')}</button>{' '}
-      <button type="button" class="danger" onClick={() => submit({ remove: [entry.name], nodes: entry.nodes, labels: entry.labels })}>{t('remove')}</button>
+      <button type="button" class="danger" onClick={() => submit({ remove: [entry.name], for: entry.for, ...selectorMembers(entry.nodes, entry.labels) })}>{t('remove')}</button>
     </>
   );
   const columns: Column<Entry>[] = [
@@ -107,7 +117,7 @@ function Editor({ entry, submit, close }: { entry: Partial<Entry>; submit: (want
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const terms = (field: string) => String(form.get(field)).match(/(?:\[[^\]]*\]|[^\s,])+/g) ?? [];
     const value = String(form.get('value')).replace(/^(.*)\n$/, '$1');
-    submit({ set: [{ name: String(form.get('name')).trim(), value, secret }], nodes: entry.nodes ?? terms('nodes'), labels: entry.labels ?? terms('labels') });
+    submit({ set: [{ name: String(form.get('name')).trim(), value, secret }], ...(entry.for ? { for: entry.for } : {}), ...selectorMembers(entry.nodes ?? terms('nodes'), entry.labels ?? terms('labels')) });
   };
   return (
     <form onSubmit={read} autocomplete="off" aria-label={t(exists ? 'edit' : 'add')}>

@@ -4,14 +4,14 @@ import { useState } from 'preact/hooks';
 import { path, post, send, type Schemas } from '../api.ts';
 import { nodes } from '../live.ts';
 import { Once, CommandLine, quoted } from '../parts/copy.tsx';
-import { ask } from '../parts/dialog.tsx';
-import { asChosen } from '../parts/impact.ts';
+import { type Act, ask } from '../parts/dialog.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { Missing } from '../parts/missing.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { askToRemove } from '../parts/removal.ts';
 import { type Column, Table } from '../parts/table.tsx';
 import { isLocal, session } from '../session.ts';
+import { withAccept } from '../risks.ts';
 import { texts } from '../texts.ts';
 import { accessTokens, type AuditPage, otherTokens, type Token, type User } from '../tokens.ts';
 import { dateAndTime, duration } from '../units.ts';
@@ -166,21 +166,24 @@ function Revoke({ revoke }: { revoke: (what: Revoked, name: string) => void }) {
 function askToRevoke(known: Token[], what: Revoked, name: string, onDone: (text: string) => void): void {
   const letsIn = what === 'token' && known.some((token) => token.id === name && (token.kind === 'join' || token.kind === 'claim'));
   const command = { token: 'token revoke', user: 'token revoke --user', machine: 'forget --remove' }[what];
-  const order = (form: FormData) => {
+  const removal = path`/admin/nodes/${name}/remove`;
+  const order = (accept: string[]) => {
     if (letsIn) return send('DELETE', path`/admin/join-tokens/${name}`);
-    if (what === 'machine') return send('POST', asChosen(path`/admin/nodes/${name}/remove`, form), {});
+    if (what === 'machine') return send('POST', withAccept(removal, accept), {});
     return send('POST', '/admin/tokens/revoke', what === 'user' ? { subject: name } : { id: name });
   };
-  (what === 'machine' ? askToRemove : ask)({
+  const act: Act = {
     danger: true,
     title: t('revoke'),
     effect: t(letsIn ? 'joinEffect' : `${what}Effect`, { name }),
     nodes: what === 'machine' ? [name] : [],
     command: `p2p_admin ${command} ${quoted(name)}`,
-    run: async (form) => {
-      const { unreachable = [], slow } = (await (await order(form)).json()) as { unreachable?: string[]; slow?: string[] };
+    run: async (_, accept) => {
+      const { unreachable = [], slow } = (await (await order(accept)).json()) as { unreachable?: string[]; slow?: string[] };
       const partial = slow ? 'slow' : 'late';
       onDone(t(unreachable.length > 0 ? partial : 'done', { name, nodes: unreachable.join(', ') }));
     },
-  });
+  };
+  if (what === 'machine') void askToRemove(act, removal);
+  else ask(act);
 }

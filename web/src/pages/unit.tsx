@@ -1,9 +1,9 @@
 // One unit of systemd on all nodes: its state, and actions on it, some nodes at a time.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { type Json, post } from '../api.ts';
+import type { Json } from '../api.ts';
 import { broadcast, type Row, rowOf } from '../broadcast.ts';
-import { type JobNode, type Plan, startJob, targetMembers } from '../jobs.ts';
+import { type JobNode, type Plan, planJob, startJob, targetMembers } from '../jobs.ts';
 import { nodes } from '../live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { CancelButton, ConnectionNote, useJob } from '../parts/followed_job.tsx';
@@ -13,6 +13,7 @@ import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
+import type { Planned } from '../risks.ts';
 import { link } from '../route.ts';
 import { allowedMachines } from '../rules.ts';
 import { may } from '../session.ts';
@@ -100,12 +101,12 @@ export function UnitPage({ name }: { name: string }) {
   const act = async (action: Action) => {
     const { batch, maxFailures } = targets;
     const request = { unit: { name, action }, ...targetMembers(targets) };
-    const confirm = (plan: Plan) => confirmPlan(plan, {
+    const confirm = (planned: Planned<Plan>) => confirmPlan(planned, {
       title: t(action),
       effect: t(`${action}Effect`, { unit: name }) + (batch ? t('batches', { batch, failures: maxFailures }) : ''),
       command: ['p2p_admin unit', action, quoted(name), targets.options].filter(Boolean).join(' '),
       danger: isDestructive(action),
-      start: () => startJob(request),
+      start: (_, answer) => startJob({ ...request, ...answer }),
       follow: (id) => {
         setRows(rows); // with the results of the job before
         setJobId(id);
@@ -113,7 +114,7 @@ export function UnitPage({ name }: { name: string }) {
     });
     setError(null);
     setPlanning(true);
-    await post<Plan>('/jobs', { ...request, dry_run: true }).then(confirm, setError);
+    await planJob(request).then(confirm).catch(setError);
     setPlanning(false);
   };
   const stateOf = (row: Row) => unitResult(row)?.active_state ?? unitsOf([row])[0]?.states[0]?.state ?? row.outcome;

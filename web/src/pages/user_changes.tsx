@@ -3,7 +3,6 @@ import { path, type Schemas, send } from '../api.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
-import { asChosen, stopsCopies } from '../parts/impact.ts';
 import { Names } from '../parts/names.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { texts } from '../texts.ts';
@@ -26,7 +25,7 @@ const t = texts({
   },
 });
 
-type Consequences = Partial<Pick<Schemas['AccessChange'], 'warnings' | 'service_losses' | 'ended_work' | 'blocked' | 'left_behind' | 'unreachable' | 'slow'>>;
+type Consequences = Partial<Pick<Schemas['AccessChange'], 'warnings' | 'ended_work' | 'blocked' | 'left_behind' | 'unreachable' | 'slow'>>;
 export type UsersDevice = Schemas['Device'] & { user: string };
 
 export interface Change {
@@ -74,8 +73,7 @@ export async function askToChange({ request: [verb, target, body], title, effect
     lead: <>{ended.length > 0 && <p>{t('ends')} <Names of={ended} /></p>}{planned.blocked && <p>{t('blocked')}</p>}</>,
     warnings: planned.warnings ?? [],
     details: <LeftBehind items={planned.left_behind} />,
-    mayKeepAvailable: stopsCopies(planned),
-    run: async (form) => done({ text: change.done, response: await request(asChosen(target, form)) }),
+    run: async () => done({ text: change.done, response: await request(target) }),
   });
 }
 

@@ -39,5 +39,6 @@ function Plan({ now, plan }: { now: Deployment; plan: Deployment }) {
 export const questionOf = (now: Deployment, plan: Deployment) => ({
   lead: <Plan now={now} plan={plan} />,
   warnings: [...(plan.warnings ?? []), ...(plan.copies?.shortfall ? [plan.copies.shortfall] : [])],
+  notes: plan.notes ?? [],
   nodes: [...new Set([...plannedNodes(plan).map((node) => node.node_id), ...plan.rollout.removes])],
 });

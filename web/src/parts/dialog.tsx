@@ -5,18 +5,20 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { forgetAtLogout } from '../live.ts';
 import { Sentence } from '../parts/sentence.tsx';
+import { furtherRisks, namesOf, type Risk } from '../risks.ts';
 import { texts } from '../texts.ts';
 import { ClusterTitle } from './cluster_title.tsx';
-import { CommandLine } from './copy.tsx';
+import { CommandLine, quoted } from './copy.tsx';
 import { WarningIcon } from './icon.tsx';
 import { ProblemBox } from './problem.tsx';
+import { RiskList } from './risk_list.tsx';
 
 const t = texts({
-  en: { cancel: 'Cancel', nodes: { one: 'Node: {names}', other: '{n} nodes: {names}' }, count: 'Type {n} to confirm', keep: 'Refuse if a service would lose its last ready copy' },
+  en: { cancel: 'Cancel', nodes: { one: 'Node: {names}', other: '{n} nodes: {names}' }, count: 'Type {n} to confirm', anyway: '{title} anyway' },
   ru: {
     cancel: 'Отмена',
     nodes: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' },
-    count: 'Для подтверждения введите {n}', keep: 'Отказаться, если сервис потеряет последнюю готовую копию',
+    count: 'Для подтверждения введите {n}', anyway: '{title}, несмотря на риск',
   },
 });
 
@@ -28,15 +30,17 @@ export interface Act {
   /** Shown before the warnings. */
   lead?: ComponentChildren;
   warnings?: string[];
+  /** Expected effects, as the node words them. */
+  notes?: string[];
   /** It removes or interrupts something, so its button is red. */
   danger?: boolean;
-  /** Offers the field `keep_available`. */
-  mayKeepAvailable?: boolean;
+  /** Those of its dry run. If the node refuses `run` for others, they are added, and the user must answer again. */
+  risks?: Risk[];
   nodes: string[];
   command: string;
   details?: ComponentChildren;
-  /** `form` has the fields of `details`. */
-  run: (form: FormData) => Promise<unknown>;
+  /** `form` has the fields of `details`, and `accept` names the risks that the user has seen. Without it, the button is disabled. */
+  run?: (form: FormData, accept: string[]) => Promise<unknown>;
 }
 const asked = signal<Act | null>(null);
 forgetAtLogout(asked);
@@ -73,11 +77,14 @@ export function Question() {
 
 function Asked({ act }: { act: Act }) {
   const [count, setCount] = useState('');
-  const [keeps, setKeeps] = useState(false);
+  const [lateRisks, setLateRisks] = useState<Risk[]>([]);
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>(null);
   const n = act.nodes.length;
   const needsCount = n > mostWithoutCount;
+  const risks = [...(act.risks ?? []), ...lateRisks];
+  const accept = namesOf(risks);
+  const warnings = act.warnings?.filter((warning) => !risks.some((risk) => risk.text === warning));
   // Over another page, the question would seem to be about that page. Work that has begun keeps its dialog, to show a failure.
   useLayoutEffect(() => {
     const withdraw = () => {
@@ -89,24 +96,32 @@ function Asked({ act }: { act: Act }) {
   const run = async (event: Event) => {
     event.preventDefault();
     setBusy(true);
+    setError(null);
     try {
-      await act.run(new FormData(event.currentTarget as HTMLFormElement));
+      await act.run?.(new FormData(event.currentTarget as HTMLFormElement), accept);
       if (isAsked(act)) asked.value = null;
     } catch (problem) {
-      setError(problem);
+      const further = furtherRisks(problem, risks);
+      if (further.length > 0) setLateRisks([...lateRisks, ...further]);
+      else setError(problem);
     }
     setBusy(false);
+  };
+  // The second half of a double click would accept a risk that the first half has revealed.
+  const ignoreRepeat = (event: MouseEvent) => {
+    if (lateRisks.length > 0 && event.detail > 1) event.preventDefault();
   };
   return (
     <Dialog title={act.title} onClose={() => (asked.value = null)}>
       <form onSubmit={run}>
         <p>{act.effect}</p>
         {act.lead}
-        {act.warnings?.map((warning) => <p key={warning} class="note bad" role="alert"><WarningIcon /> <Sentence text={warning} /></p>)}
+        {risks.length > 0 && <RiskList risks={risks} isLate={lateRisks.length > 0} />}
+        {warnings?.map((warning) => <p key={warning} class="note bad" role="alert"><WarningIcon /> <Sentence text={warning} /></p>)}
+        {act.notes?.map((note) => <p key={note} class="note"><Sentence text={note} /></p>)}
         {n > 0 && <p>{t('nodes', { n, names: act.nodes.join(', ') })}</p>}
         {act.details}
-        {act.mayKeepAvailable && <p><label><input type="checkbox" name="keep_available" checked={keeps} onChange={(event) => setKeeps(event.currentTarget.checked)} /> {t('keep')}</label></p>}
-        <CommandLine command={keeps ? `${act.command} --keep-available` : act.command} />
+        <CommandLine command={accept.length > 0 ? `${act.command} --accept ${quoted(accept.join(','))}` : act.command} />
         {needsCount && (
           <label>
             {t('count', { n })}
@@ -115,7 +130,9 @@ function Asked({ act }: { act: Act }) {
         )}
         {error !== null && <ProblemBox error={error} />}
         <div class="row">
-          <button class={act.danger ? 'primary danger' : 'primary'} disabled={busy || (needsCount && count !== String(n))}>{act.title}</button>
+          <button class={act.danger || risks.length > 0 ? 'primary danger' : 'primary'} disabled={busy || !act.run || (needsCount && count !== String(n))} onClick={ignoreRepeat}>
+            {risks.length > 0 ? t('anyway', { title: act.title }) : act.title}
+          </button>
           <button type="button" onClick={() => (asked.value = null)}>{t('cancel')}</button>
         </div>
       </form>

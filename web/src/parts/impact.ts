@@ -1,5 +1,6 @@
 // Asks before a change, with the node's answer to what it would cost the deployed services.
 import { send, type Schemas } from '../api.ts';
+import { type Planned, planWithRisks, withAccept } from '../risks.ts';
 import { texts } from '../texts.ts';
 import { type Act, ask, isAsked } from './dialog.tsx';
 
@@ -8,12 +9,7 @@ const t = texts({
   ru: { unchecked: 'Не удалось проверить, как это затронет сервисы.' },
 });
 
-export type Impact = Pick<Schemas['NodeResults'], 'warnings' | 'service_losses'>;
-export const stopsCopies = (impact: Impact): boolean => impact.service_losses?.some((loss) => loss.nodes.length > 0) ?? false;
-
-const withFlag = (target: string, name: string) => `${target}${target.includes('?') ? '&' : '?'}${name}=1`;
-/** The request's path, with the choice that the user has made in the dialog. */
-export const asChosen = (target: string, form: FormData): string => (form.has('keep_available') ? withFlag(target, 'keep_available') : target);
+type Impact = Pick<Schemas['NodeResults'], 'warnings'>;
 
 interface Change<T> extends Omit<Act, 'run'> {
   verb: 'POST' | 'DELETE';
@@ -22,17 +18,21 @@ interface Change<T> extends Omit<Act, 'run'> {
   /** While this holds and the dialog is open, the request is repeated. */
   isPending?: (response: T) => boolean;
   done: (response: T) => unknown;
+  /** The question is asked only if this one is still open when the plan arrives. */
+  replaces?: Act;
 }
 
-export async function askWithImpact<T>({ verb, target, body, isPending, done, ...act }: Change<T>): Promise<void> {
-  const request = async (to: string) => (await send(verb, to, body)).json();
-  const impact: Impact = await request(withFlag(target, 'dry_run')).catch(() => ({ warnings: [t('unchecked')] }));
-  const run = async (form: FormData) => {
+export async function askWithImpact<T>({ verb, target, body, isPending, done, replaces, ...act }: Change<T>): Promise<void> {
+  const request = async (to: string, accept: string[]) => (await send(verb, withAccept(to, accept), body)).json();
+  const dryRun = `${target}${target.includes('?') ? '&' : '?'}dry_run=1`;
+  // Without a plan, the node still refuses the real request for its risks.
+  const { plan, risks } = await planWithRisks<Impact>((accept) => request(dryRun, accept)).catch((): Planned<Impact> => ({ plan: { warnings: [t('unchecked')] }, risks: [] }));
+  const run = async (_: FormData, accept: string[]) => {
     let response: T;
-    do response = await request(asChosen(target, form));
+    do response = await request(target, accept);
     while (isPending?.(response) && isAsked(question));
     done(response);
   };
-  const question: Act = { danger: verb === 'DELETE', ...act, warnings: impact.warnings ?? [], mayKeepAvailable: stopsCopies(impact), run };
-  ask(question);
+  const question: Act = { danger: verb === 'DELETE', ...act, warnings: plan.warnings ?? [], risks, run };
+  if (!replaces || isAsked(replaces)) ask(question);
 }

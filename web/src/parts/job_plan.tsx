@@ -1,7 +1,9 @@
 // Shows the node's plan for a job, and starts the job on exactly those machines once the user has confirmed it.
 import { useState } from 'preact/hooks';
 
+import { ApiError } from '../api.ts';
 import type { Plan } from '../jobs.ts';
+import { acceptMember, type Planned } from '../risks.ts';
 import { link } from '../route.ts';
 import { texts } from '../texts.ts';
 import { quoted } from './copy.tsx';
@@ -13,18 +15,24 @@ const t = texts({
   en: {
     batches: 'Batches, in order', arguments: 'Arguments', folder: 'Working directory', account: 'Run as', service: 'In the service', failures: 'Maximum failures', off: 'These machines are off:',
     left: 'Left out, because the job may have run there:', env: 'The values of the job’s variables are never stored. Enter them again.', empty: 'empty value',
-    outage: 'Allow an outage of the coordinators or of the machines behind a hub', waitJobs: 'Wait for other jobs on the machine',
+    nothing: 'No selected machine needs this job', waitJobs: 'Wait for other jobs on the machine',
     force: 'Force: restart despite locks, package managers, or a node that would not start again',
-    services: 'Deployed services', as_saved: 'As the runbook defines', usual: 'Avoid an outage where possible', keep_available: 'Never stop the last ready copy', ignore_services: 'Do not wait for them',
+    ignoreServices: 'Do not wait for deployed services',
   },
   ru: {
     batches: 'Группы по порядку', arguments: 'Аргументы', folder: 'Рабочий каталог', account: 'От имени', service: 'В сервисе', failures: 'Допустимое число сбоев', off: 'Эти машины выключены:',
     left: 'Пропущены, так как задание могло там выполниться:', env: 'Значения переменных задания не сохраняются. Введите их снова.', empty: 'пустое значение',
-    outage: 'Разрешить простой координаторов или машин за хабом', waitJobs: 'Ждать другие задания на машине',
+    nothing: 'Ни одной из выбранных машин это задание не нужно', waitJobs: 'Ждать другие задания на машине',
     force: 'Принудительно: несмотря на блокировки, менеджеры пакетов и узел, который не запустится снова',
-    services: 'Развёрнутые сервисы', as_saved: 'Как сохранено', usual: 'По возможности без простоя', keep_available: 'Сохранять последнюю копию', ignore_services: 'Не ждать их',
+    ignoreServices: 'Не ждать развёрнутые сервисы',
   },
 });
+
+/** The members of the request that the user has given in the question. */
+export interface Answer {
+  env?: Record<string, string>;
+  accept?: string[];
+}
 
 interface Proposal {
   title: string;
@@ -32,22 +40,23 @@ interface Proposal {
   command: string;
   warnings?: string[];
   danger?: boolean;
-  start: (nodes: string[], env: Record<string, string> | undefined) => Promise<string>;
+  start: (nodes: string[], answer: Answer) => Promise<string>;
   follow?: (job: string) => void;
 }
 
 export const openJob = (id: string): void => location.assign(link(['jobs', id]));
 
 /** `start` returns the id of the job, whose page is then opened unless there is a `follow`. */
-export function confirmPlan(plan: Plan, { start, follow = openJob, warnings = [], ...words }: Proposal): void {
+export function confirmPlan({ plan, risks }: Planned<Plan>, { start, follow = openJob, warnings = [], ...words }: Proposal): void {
   const nodes = plan.nodes.map((node) => node.node_id);
+  if (nodes.length === 0) throw new ApiError({ title: t('nothing'), status: 409, detail: plan.warnings.join('; ') });
   const names = Object.keys(plan.request.env ?? {});
-  const run = async (form: FormData) => {
-    const env = names.length > 0 ? Object.fromEntries(names.map((name) => [name, String(form.get(`env.${name}`) ?? '')])) : undefined;
-    follow(await start(nodes, env));
+  const run = async (form: FormData, accept: string[]) => {
+    const env = Object.fromEntries(names.map((name) => [name, String(form.get(`env.${name}`) ?? '')]));
+    follow(await start(nodes, { ...(names.length > 0 ? { env } : {}), ...acceptMember(accept) }));
   };
   const others = plan.warnings.filter((text) => !obstaclesOf(plan).some((obstacle) => obstacle.warning === text));
-  ask({ ...words, nodes, warnings: [...warnings, ...others], lead: <Obstacles plan={plan} />, details: <Details plan={plan} variables={names} />, run });
+  ask({ ...words, nodes, risks, notes: plan.notes ?? [], warnings: [...warnings, ...others], lead: <Obstacles plan={plan} />, details: <Details plan={plan} variables={names} />, run });
 }
 
 function Details({ plan, variables }: { plan: Plan; variables: string[] }) {
@@ -91,44 +100,22 @@ interface SwitchState {
 export function Switch({ title, isOn, change }: SwitchState & { title: string }) {
   return <label><input type="checkbox" checked={isOn} onChange={(event) => change(event.currentTarget.checked)} /> {title}</label>;
 }
-export const OutageSwitch = (state: SwitchState) => <Switch title={t('outage')} {...state} />;
 export const ForceSwitch = (state: SwitchState) => <Switch title={t('force')} {...state} />;
-
-type ServiceCare = 'usual' | 'as_saved' | 'keep_available' | 'ignore_services';
-
-/** How a restart treats deployed services. The first of `choices` is the default. */
-export function useServiceCare(choices: ServiceCare[] = ['usual', 'keep_available', 'ignore_services']) {
-  const [care, setCare] = useState(choices[0]!);
-  const isOption = care !== 'usual' && care !== 'as_saved';
-  return {
-    members: isOption ? { [care]: true } : {},
-    option: isOption && `--${care.replace('_', '-')}`,
-    field: (
-      <label>
-        {t('services')}
-        <select value={care} onChange={(event) => setCare(event.currentTarget.value as ServiceCare)}>
-          {choices.map((choice) => <option key={choice} value={choice}>{t(choice)}</option>)}
-        </select>
-      </label>
-    ),
-  };
-}
+export const ServicesSwitch = (state: SwitchState) => <Switch title={t('ignoreServices')} {...state} />;
 
 /** The options of a job that reboots machines: as switches, as members of the request, and for the command line. */
 export function useRestartOptions() {
-  const [outage, setOutage] = useState(false);
   const [waitJobs, setWaitJobs] = useState(false);
   const [force, setForce] = useState(false);
-  const care = useServiceCare();
+  const [ignoresServices, setIgnoresServices] = useState(false);
   return {
-    members: { allow_outage: outage, ...(waitJobs ? { wait_jobs: true } : {}), ...(force ? { force } : {}), ...care.members },
-    options: [outage && '--allow-outage', waitJobs && '--wait-jobs', force && '--force', care.option].filter(Boolean).join(' '),
+    members: { ...(waitJobs ? { wait_jobs: true } : {}), ...(force ? { force } : {}), ...(ignoresServices ? { ignore_services: true } : {}) },
+    options: [waitJobs && '--wait-jobs', force && '--force', ignoresServices && '--ignore-services'].filter(Boolean).join(' '),
     switches: (
       <div class="row">
         <Switch title={t('waitJobs')} isOn={waitJobs} change={setWaitJobs} />
-        <OutageSwitch isOn={outage} change={setOutage} />
         <ForceSwitch isOn={force} change={setForce} />
-        {care.field}
+        <ServicesSwitch isOn={ignoresServices} change={setIgnoresServices} />
       </div>
     ),
   };

@@ -37,7 +37,7 @@ const headlines = {
     service_not_running: 'Copy is down', service_update_failed: 'Failed update', service_unhealthy: 'Failed health check', service_restarting: 'Repeated restarts',
     service_runs_nowhere: 'Service is down', copies_missing: 'Too few copies', service_versions_differ: 'Different versions',
     scheduled_run_failed: 'Unsuccessful scheduled run', schedule_blocked: 'Blocked schedule', receiver_failing: 'Undelivered notifications', no_majority: 'No majority of coordinators',
-    service_raised: 'Raised by a service', health_warning: 'Warning of a health check', method_failing: 'Failing method', limit_without_controller: 'Limits are not enforced',
+    service_raised: 'Raised by a service', health_warning: 'Warning of a health check', method_failing: 'Failing method', method_broken: 'Broken method', runbook_accepts_outage: 'Runbook accepts outages', limit_without_controller: 'Limits are not enforced',
     not_started_at_boot: 'Not started at boot', security_updates_left_out: 'Security updates were left out', releases_differ: 'Different releases',
   },
   ru: {
@@ -45,7 +45,7 @@ const headlines = {
     service_not_running: 'Копия не работает', service_update_failed: 'Обновление не удалось', service_unhealthy: 'Копия неисправна', service_restarting: 'Частые перезапуски',
     service_runs_nowhere: 'Сервис нигде не работает', copies_missing: 'Не хватает копий', service_versions_differ: 'Версии различаются',
     scheduled_run_failed: 'Запуск по расписанию не удался', schedule_blocked: 'Расписание не выполняется', receiver_failing: 'Уведомления не доходят', no_majority: 'Нет большинства координаторов',
-    service_raised: 'Сообщение сервиса', health_warning: 'Предупреждение проверки', method_failing: 'Сбои метода', limit_without_controller: 'Лимиты не действуют',
+    service_raised: 'Сообщение сервиса', health_warning: 'Предупреждение проверки', method_failing: 'Сбои метода', method_broken: 'Метод не работает', runbook_accepts_outage: 'Сценарий допускает простой', limit_without_controller: 'Лимиты не действуют',
     not_started_at_boot: 'Нет запуска при загрузке', security_updates_left_out: 'Пропущены обновления безопасности', releases_differ: 'Выпуски различаются',
   },
 };

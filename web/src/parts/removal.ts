@@ -1,9 +1,9 @@
 // Asks before a machine is removed, with the node's warnings about the services, hubs and records that leave with it.
 import { post, type Schemas } from '../api.ts';
+import { planWithRisks, withAccept } from '../risks.ts';
 import { variableText } from '../selection_text.ts';
 import { texts } from '../texts.ts';
 import { type Act, ask } from './dialog.tsx';
-import { stopsCopies } from './impact.ts';
 
 const t = texts({
   en: {
@@ -20,13 +20,16 @@ const t = texts({
 
 type Plan = Schemas['planRemoval'];
 
-export async function askToRemove(act: Act): Promise<void> {
+/** `refusable`: the route of a removal that has risks. The plan has only the warnings, so its dry run is asked for them. */
+export async function askToRemove(act: Act, refusable = ''): Promise<void> {
   const plan = await post<Plan>('/admin/removal-plan', { nodes: act.nodes }).catch((): Plan => ({ records: [], warnings: [t('unchecked')] }));
+  const dryRun = (accept: string[]) => post(withAccept(`${refusable}?dry_run=1`, accept));
+  const risks = refusable ? await planWithRisks(dryRun).then((planned) => planned.risks, () => []) : []; // the removal itself reports other errors
   const warnings = [
     ...(plan.warnings ?? []),
     ...[plan.hub_loss, ...plan.records].flatMap((loss) => loss?.message ?? []),
     ...(plan.secrets_to_replace ? [`${t('secrets')} ${plan.secrets_to_replace.map(variableText).join('; ')}`] : []),
     ...(plan.secrets_unknown ? [t('secretsUnknown')] : []),
   ];
-  ask({ danger: true, mayKeepAvailable: stopsCopies(plan), ...act, warnings });
+  ask({ danger: true, ...act, warnings, risks });
 }

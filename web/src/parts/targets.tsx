@@ -12,12 +12,14 @@ const t = texts({
     nodes: 'Nodes', hint: 'Enter names, globs, ranges or exclusions, such as web-* db-[1-10] !web-3. Leave empty for all nodes.', batch: 'Batch size', failures: 'Maximum failures', none: 'No nodes match.',
     match: { one: '{n} node: {names}', other: '{n} nodes: {names}' }, all: 'all', pending: 'Selecting nodes …',
     beyond: 'Your rules do not allow this on: {names}', limited: 'These are the nodes on which your rules allow it.',
+    idle: 'These exclusions match no node: {names}. Correct or remove them.',
     unmatched: 'No nodes match: {names}', invalid: 'Invalid or ambiguous range: {names}. Write [1:35] or [1,3,5-7].', off: 'These machines are off and cannot be reached: {names}',
   },
   ru: {
     nodes: 'Узлы', hint: 'имена, можно *, диапазоны и !: web-* db-[1-10] !web-3; пусто — все', batch: 'Одновременно', failures: 'Допустимое число сбоев', none: 'Нет подходящих узлов.',
     match: { one: '{n} узел: {names}', few: '{n} узла: {names}', many: '{n} узлов: {names}', other: '{n} узла: {names}' }, all: 'все', pending: 'Выбор узлов …',
     beyond: 'Ваши правила не разрешают этого на: {names}', limited: 'Это узлы, на которых действие разрешено вашими правилами.',
+    idle: 'Эти исключения не подходят ни к одному узлу: {names}. Исправьте или уберите их.',
     unmatched: 'Нет таких узлов: {names}', invalid: 'Неверный или неоднозначный диапазон: {names}. Пишите [1:35] или [1,3,5-7].', off: 'Выключены и не будут затронуты: {names}',
   },
 });
@@ -25,6 +27,9 @@ const t = texts({
 const shownNames = 20;
 
 const listed = (names: string[]) => names.slice(0, shownNames).join(', ') + (names.length > shownNames ? ` … (${names.length})` : '');
+
+/** A mistyped exclusion would reach the machine that it should spare. */
+const idleExclusions = (unmatched: string[]) => unmatched.filter((word) => word.startsWith('!'));
 
 /** The machines that a command for the whole fleet must account for: also those that are off, unless they were ephemeral. */
 export const fleetOf = (all: Node[] | null): Node[] => (all ?? []).filter((node) => !isOff(node) || node.in_inventory !== false);
@@ -37,7 +42,7 @@ export interface Targets {
   beyond: string[]; // those of `nodes` that the user's rules do not cover
   isNamed: boolean; // somebody has written which nodes
   isLimited: boolean; // nobody has, so they are those of the user's rules
-  isReady: boolean; // there are nodes, and the user may act on all of them
+  isReady: boolean; // there are nodes, each exclusion matches one, and the user may act on all of them
   selection: Selection;
   named: Set<string>; // by the names alone
   batch: string;
@@ -67,7 +72,7 @@ export function useTargets(offering: Node[], allowed: Set<string> | null, stops 
     beyond,
     isNamed,
     isLimited,
-    isReady: nodes.length > 0 && beyond.length === 0 && allowed?.size !== 0,
+    isReady: nodes.length > 0 && idleExclusions(unmatched).length === 0 && beyond.length === 0 && allowed?.size !== 0,
     selection,
     named: new Set(named.map((node) => node.node_id)),
     batch,
@@ -77,7 +82,9 @@ export function useTargets(offering: Node[], allowed: Set<string> | null, stops 
 }
 
 export function TargetPicker({ targets, most }: { targets: Targets; most?: number | string }) {
-  const { nodes, off, unmatched, invalid, beyond, selection, batch, maxFailures } = targets;
+  const { nodes, off, invalid, beyond, selection, batch, maxFailures } = targets;
+  const idle = idleExclusions(targets.unmatched);
+  const unmatched = targets.unmatched.filter((word) => !idle.includes(word));
   return (
     <>
       <div class="field">
@@ -91,6 +98,7 @@ export function TargetPicker({ targets, most }: { targets: Targets; most?: numbe
       </small>
       <SelectionNotes selection={selection} among={targets.named} />
       {beyond.length > 0 && <p class="note bad">{t('beyond', { names: listed(beyond) })}</p>}
+      {nodes.length > 0 && idle.length > 0 && <p class="note bad">{t('idle', { names: listed(idle) })}</p>}
       {invalid.length > 0 && <p class="note warn">{t('invalid', { names: listed(invalid) })}</p>}
       {nodes.length > 0 && unmatched.length > 0 && <p class="note warn">{t('unmatched', { names: listed(unmatched) })}</p>}
       {off.length > 0 && <p class="note warn">{t('off', { names: listed(off) })}</p>}

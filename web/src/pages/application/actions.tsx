@@ -6,7 +6,7 @@ import { type Deployment, isUnfinished } from '../../deployments.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { commandService, type Done, repairTitle } from '../../repairs.tsx';
-import { planRollback } from '../../rollback.tsx';
+import { planRollback, whyNoRollback } from '../../rollback.tsx';
 import { link } from '../../route.ts';
 import { mayByRoleOrRule, mayOn } from '../../rules.ts';
 import { texts } from '../../texts.ts';
@@ -20,13 +20,13 @@ const t = texts({
     actions: 'Actions', copies: 'Change copies', restart: 'Restart', page: 'Service page',
     both: 'Rolling back and changing the number of copies require the admin role, and the other actions require the operator role.',
     deploy: 'Rolling back and changing the number of copies require the admin role.', control: 'Restarting, reloading and disabling require the operator role.',
-    first: 'There is no previous version.', unfinished: 'The number of copies can be changed once the rollout has finished or was rolled back.',
+    unfinished: 'The number of copies can be changed once the rollout has finished or was rolled back.',
   },
   ru: {
     actions: 'Действия', copies: 'Число копий', restart: 'Перезапустить', page: 'Страница сервиса',
     both: 'Для возврата версии и изменения числа копий нужна роль admin, для остальных действий — роль operator.',
     deploy: 'Для возврата версии и изменения числа копий нужна роль admin.', control: 'Для перезапуска, перезагрузки и отключения нужна роль operator.',
-    first: 'Прежней версии нет.', unfinished: 'Число копий можно изменить, когда раскатка завершится или будет отменена.',
+    unfinished: 'Число копий можно изменить, когда раскатка завершится или будет отменена.',
   },
 });
 
@@ -49,7 +49,7 @@ export function Actions({ service, hasPage, deployment, isByHand, done }: { serv
       <div class="row actions" role="group" aria-label={t('actions')}>
         {mayBeDeployed && (
           <>
-            <button type="button" disabled={!mayDeploy || !deployment?.can_roll_back} title={deployment?.can_roll_back === false && !isUnfinished(deployment) ? t('first') : undefined} onClick={() => plan(planRollback(name, started))}>
+            <button type="button" disabled={!mayDeploy || !deployment?.can_roll_back} title={(deployment && whyNoRollback(deployment)) || undefined} onClick={() => plan(planRollback(name, started))}>
               <Icon of={Undo2} /> {repairTitle('rollback')}
             </button>
             <button type="button" disabled={!mayDeploy || !deployment?.package || isUnfinished(deployment)} title={deployment && isUnfinished(deployment) ? t('unfinished') : undefined} onClick={() => setChoosesCopies(true)}>

@@ -6,6 +6,7 @@ import { copyCount, type Deployment } from '../../deployments.ts';
 import { questionOf } from '../../parts/deployment_plan.tsx';
 import { ask, Dialog } from '../../parts/dialog.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
+import { acceptMember, planWithRisks } from '../../risks.ts';
 import { machinesText } from '../../selection_text.ts';
 import { texts } from '../../texts.ts';
 
@@ -26,12 +27,13 @@ async function planCopies(deployment: Deployment, copies: number | 'all', starte
   if (deployment.rollout.status === 'failed') throw new Error(t('stopped'));
   const target = `/deployments?${query({ if_match: deployment.digest ?? '' })}`;
   const body = { service: deployment.service, package: deployment.package, copies, same_nodes: true, replace: deployment.definition?.replace === true };
-  const plan = await post<Deployment>(target, { ...body, dry_run: true });
+  const { plan, risks } = await planWithRisks((accept) => post<Deployment>(target, { ...body, ...acceptMember(accept), dry_run: true }));
   const question = questionOf(deployment, plan);
   const replaced = Object.keys(deployment.canaries).filter((node) => !plan.canaries[node]);
   if (replaced.length > 0) question.warnings.push(t('dropped', { nodes: replaced.join(', ') }));
   const command = `p2p_admin deploy scale ${deployment.service} ${copies}`;
-  ask({ ...question, title: t('title'), effect: t('effect'), danger: plan.rollout.removes.length > 0, command, run: () => post(target, body).then(started) });
+  const run = (_: FormData, accept: string[]) => post(target, { ...body, ...acceptMember(accept) }).then(started);
+  ask({ ...question, risks, title: t('title'), effect: t('effect'), danger: plan.rollout.removes.length > 0, command, run });
 }
 
 export function CopiesDialog({ deployment, close, started }: { deployment: Deployment; close: () => void; started: () => void }) {
