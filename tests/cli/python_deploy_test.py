@@ -4,8 +4,11 @@ import asyncio
 import contextlib
 import unittest
 import warnings
+from collections.abc import Callable
+from unittest import mock
 
 import p2p_client as p2p
+from p2p_client import service_archive
 from testbed.local.deployed_service import BROKEN, SOURCE
 from testbed.local.node import Folders, Node, main
 from testbed.wire import LOOP, until
@@ -135,6 +138,18 @@ class Deployments(unittest.TestCase):
         self.assertEqual({key: plan.raw["copies"][key] for key in wanted}, wanted)
         self.assertEqual(self.ctl.get(f"/packages/{plan.version}").json["received"], 0)
         self.assertRaises(p2p.NotFound, self.cluster.deployment, "single")
+
+    def test_a_file_that_is_written_while_it_is_packed_is_refused(self) -> None:
+        (data := self.folder("busy") / "data").write_bytes(bytes(4 * 1024 * 1024))
+        blocking = service_archive.blocking
+
+        def writing_first(work: Callable[[], bool]) -> object:
+            data.touch()
+            return blocking(work)
+
+        with mock.patch.object(service_archive, "blocking", writing_first):
+            self.assertRaisesRegex(p2p.Conflict, "data: it was written", self.cluster.deploy, data.parent, node="ctl")
+        self.assertRaises(p2p.NotFound, self.cluster.deployment, "busy")
 
     def test_mistakes_deploy_nothing(self):
         folder = self.folder("never")

@@ -15,10 +15,9 @@ import tempfile
 from collections.abc import Generator, Iterator
 from typing import IO
 
-from .errors import InvalidParams
+from .errors import Conflict, InvalidParams
 from .local_files import open_source, reason
 from .packages import Package
-from .results import warn
 from .service_folder import MAX_PACKAGE_BYTES, Entry, ServiceFolder
 from .waiting import blocking
 
@@ -53,7 +52,7 @@ def _header(entry: Entry, size: int = 0) -> bytes:
     return long_names + _block(name, _TYPE_FLAGS[entry.kind], entry.mode, size, target)
 
 
-def _file(entry: Entry, path: str, changed: list[str]) -> Iterator[bytes]:
+def _file(entry: Entry, path: str) -> Iterator[bytes]:
     try:
         with open_source(path, follows_link=False) as file:
             before = os.fstat(file.fileno())
@@ -66,16 +65,17 @@ def _file(entry: Entry, path: str, changed: list[str]) -> Iterator[bytes]:
                 yield piece
             after = os.fstat(file.fileno())
             if (after.st_size, after.st_mtime_ns) != (size, before.st_mtime_ns):
-                changed.append(entry.path)
+                raise Conflict(f"{entry.path}: it was written while it was packed, so the package may have a mix of its old and "
+                               "new content", "deploy again when it is complete, or list it in .deployignore")
             yield bytes(-size % _BLOCK)
     except OSError as error:
         raise InvalidParams(f"{path} cannot be read: {reason(error)}") from None
 
 
-def _pieces(folder: ServiceFolder, changed: list[str]) -> Generator[bytearray, None, None]:
+def _pieces(folder: ServiceFolder) -> Generator[bytearray, None, None]:
     piece = bytearray()
     for entry in folder.entries:
-        for part in _file(entry, folder.source(entry), changed) if entry.kind == stat.S_IFREG else [_header(entry)]:
+        for part in _file(entry, folder.source(entry)) if entry.kind == stat.S_IFREG else [_header(entry)]:
             piece += part
             if len(piece) >= _PIECE_BYTES:
                 yield piece
@@ -84,8 +84,7 @@ def _pieces(folder: ServiceFolder, changed: list[str]) -> Generator[bytearray, N
 
 
 async def pack(folder: ServiceFolder, spool: IO[bytes]) -> Package:
-    changed: list[str] = []
-    digest, pieces = hashlib.sha256(), _pieces(folder, changed)
+    digest, pieces = hashlib.sha256(), _pieces(folder)
 
     def write_piece() -> bool:
         piece = next(pieces, b"")
@@ -102,7 +101,4 @@ async def pack(folder: ServiceFolder, spool: IO[bytes]) -> Package:
         while await blocking(write_piece):
             if spool.tell() > MAX_PACKAGE_BYTES:
                 raise folder.too_large("1 GiB")
-    for path in changed:
-        warn(f"{path} was written while it was packed, so the package may have a mix of its old and new content; "
-             "deploy again when it is complete, or list it in .deployignore")
     return Package(folder.name, digest.hexdigest(), spool.tell(), spool)
