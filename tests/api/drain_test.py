@@ -118,7 +118,7 @@ class Drain(ClusterCase):
 
     def test_an_unknown_risk_is_refused_and_an_accepted_one_is_recorded(self) -> None:
         node = self.coordinator()
-        self.assertEqual(self.act(node, node, "drain", query="?accept=outage:").status, 400)
+        self.assertEqual(self.act(node, node, "drain", query="?accept=outage:").status, 422)
         self.assertEqual(self.act(node, node, "drain", query="?accept=outage:db&keep_available=1").status, 200)
         self.assertIn("outage:db", str([record for record in node.audit() if record["action"] == "node.drain"]))
 

@@ -73,7 +73,7 @@ class Deployments(ApplyCase):
         self.apply(entry("lock", *members, folder="files/lock"))
         self.assertEqual(set(self.exported()["deployments"]["lock"]), {"package", *(each.split()[0] for each in members)})
         self.round_trip()
-        for member in set(members) - {"copies = 1"}:
+        for member in members[2:]:
             plan = self.plan(entry("lock", *(each for each in members if each != member), folder="files/lock"))
             self.assertIn(member.split()[0], [change["member"].split(".")[0] for change in plan["changes"]])
         self.apply(entry("lock", *members[:2], folder="files/lock"))

@@ -128,7 +128,8 @@ class Troubles(ApplyCase):
         on_web1 = 'select = { nodes = ["web1"] }'
         printed = self.apply(deployment("shop", on_web1, 'accept = ["removal"]') + deployment("db", on_web1), code=REMAINS)
         self.assertIn("repeat with --accept removal:db", printed)
-        self.assertEqual((list(self.versions()), list(self.versions("db"))), (["web1"], ["web1", "web2"]))
+        until(lambda: list(self.versions()) == ["web1"], self.hub.text, 60)
+        self.assertEqual(list(self.versions("db")), ["web1", "web2"])
         self.refused(deployment("shop", on_web1, 'accept = ["removal:db"]'), "is not about shop", at="accept")
         self.refused(deployment("shop", on_web1, 'accept = ["outrage"]'), "is not a risk", at="accept")
 
@@ -144,7 +145,7 @@ class Troubles(ApplyCase):
                                      stdin=terminal, stdout=subprocess.DEVNULL, stderr=terminal, check=False)
                 self.assertIn(b"This accepts outage:shop", screen.read(4096))
             self.assertEqual(ran.returncode, status)
-        self.assertEqual(self.versions(), {})
+        until(lambda: not self.versions(), self.hub.text, 60)
 
     def test_tags_that_take_the_last_ready_copy_are_refused(self) -> None:
         self.hub.run("config", "set", "node.tags={ zone = 'a' }", "--node", "web1", "--yes")

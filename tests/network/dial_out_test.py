@@ -140,6 +140,7 @@ class Administration(HubCase):
             self.assertIn(cause, net.ctl.run("hub", "add", "web1", "--address", "hub2.example.com:443", "--port", port, code=1))
         self.assertIn("dials out itself", net.ctl.run("hub", "add", "edge1", "--address", "hub2.example.com:443", code=1))
         self.assertIn("only hub of edge1", net.ctl.run("hub", "rm", "dmz1", code=1))
+        self.assertIn("--accept cluster:dmz1", net.ctl.run("hub", "add", "dmz1", "--address", "typo.example.com:443", code=1))
         self.assertEqual(net.ctl.run("hub", "ls", "-o", "name"), "dmz1\n")
         with net.dropping(net["web1"].space, "input", "tcp dport 8443"):
             self.assertIn("open TCP port 8443 on web1",

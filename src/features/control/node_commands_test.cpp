@@ -140,9 +140,10 @@ TEST_F(NodeCommandsTest, a_forwarded_command_has_the_action_the_actor_and_the_wa
       << "a purpose of its own, so that other commands are not delayed";
   EXPECT_EQ(requests_[1].request.purpose, "resume");
   EXPECT_EQ(requests_[0].request.target, "/peer/drain");
-  EXPECT_EQ(requests_[0].request.timeout, 35s);
+  EXPECT_EQ(requests_[0].request.timeout, 40s);
   EXPECT_EQ(requests_[0].request.json,
-            R"({"draining":true,"wait_ms":30000,"actor":{"subject":"ann","role":"operator"}})");
+            R"({"draining":true,"wait_ms":30000,"actor":{"subject":"ann","role":"operator"},)"
+            R"("accept":[],"keep_available":true})");
   EXPECT_FALSE(drained_);
 }
 

@@ -39,7 +39,8 @@ Result<void> Hubs::preview_hub(const std::string& id, const Edit& edit, Differen
   return {};
 }
 
-void Hubs::add(const std::string& id, const AddHubRequest& request, const Preview& preview, Added done) {
+void Hubs::add(const std::string& id, const AddHubRequest& request, const Acceptance& accepted,
+               const Preview& preview, Added done) {
   if (auto allowed = check_may_change(); !allowed) return done(fail(allowed.error()));
   const AccessTable::Hub hub = requested_hub(id, request);
   if (auto fits = check_hub_candidate(*node_.peers.machines(), id); !fits) return done(fail(fits.error()));
@@ -47,6 +48,7 @@ void Hubs::add(const std::string& id, const AddHubRequest& request, const Previe
   const std::optional<AccessTable::Hub>& before = addition->before;
   const bool is_moved = before && (before->address != hub.address || before->port != hub.port);
   const HubLoss loss = is_moved ? HubLoss::of({id}, *parts_.table(), *node_.peers.machines()) : HubLoss();
+  if (auto allowed = accepted.check(loss.risks()); !allowed) return addition->done(fail(allowed.error()));
   const Edit edit = [&hub](AccessTable& table) { return table.set_hub(hub); };
   if (preview) {
     if (auto possible = preview_hub(id, edit, *preview); !possible)

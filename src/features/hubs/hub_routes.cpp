@@ -34,7 +34,9 @@ auto recording_hub(const RouteChange<In, Out>& change, const Preview& preview) {
 void add_hub(Hubs& hubs, const RouteChange<AddHubRequest, AddedHub>& change) {
   change.call().event.params = to_request(change.body());
   const Preview preview = preview_of(change.call());
-  hubs.add(hub_in_path(change.call()), change.body(), preview, recording_hub(change, preview));
+  const Acceptance accepted = ImpactOptions::of(change.call()).accept;
+  record_acceptance(accepted, change.call().event);
+  hubs.add(hub_in_path(change.call()), change.body(), accepted, preview, recording_hub(change, preview));
 }
 
 void remove_hub(Hubs& hubs, const RouteChange<RemoveHubRequest, RemovedHub>& change) {
@@ -68,11 +70,12 @@ void add_hub_routes(HubsContext& node, Hubs& hubs) {
                  "failed_step": {"type": ["string", "null"], "description": "dns, connect, proxy, tls or tunnel."}}}}}})"}},
       only_in_network_mode(hubs, change_route<AddHubRequest, AddedHub>(
           {.verb = "POST", .pattern = "/admin/hubs/{id}", .policy = policies::manage_nodes,
-           .query = {"dry_run"}, .needs_writer = true,
+           .query = {"dry_run", "accept"}, .needs_writer = true,
            .doc = {.id = "addHub", .tag = "Cluster", .summary = "Make a node a hub, or change its settings",
                    .example = R"({"address": "hub1.example.com:443", "port": 8443})",
                    .errors = {Errc::node_not_found, Errc::conflict, Errc::node_unreachable, Errc::unavailable}}},
-          "hub.add", std::bind_front(&add_hub, std::ref(hubs)))),
+          "hub.add", std::bind_front(&add_hub, std::ref(hubs)),
+          [](const AddHubRequest&, ChangeCall& call) { return ImpactOptions::prepare(call); })),
       change_route<RemoveHubRequest, RemovedHub>(
           {.verb = "POST", .pattern = "/admin/hubs/{id}/remove", .policy = policies::manage_nodes,
            .query = {"dry_run", "accept", "keep_available"}, .needs_writer = true,

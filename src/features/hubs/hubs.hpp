@@ -35,8 +35,9 @@ class Hubs final : public Feature {
   [[nodiscard]] Result<void> check_network_mode() const;
   /// GET /cluster/hubs.
   [[nodiscard]] Value list() const;
-  /// A node that cannot listen does not become a hub.
-  void add(const std::string& id, const AddHubRequest& request, const Preview& preview, Added done);
+  /// A node that cannot listen does not become a hub. Another address is a risk for the machines that have no other hub.
+  void add(const std::string& id, const AddHubRequest& request, const Acceptance& accepted,
+           const Preview& preview, Added done);
   /// It is a risk if machines would lose their only hub.
   void remove(const std::string& id, const ImpactOptions& options, const Preview& preview, Removed done);
   void report_listening(NodeDone done);

@@ -71,9 +71,9 @@ Result<Value> post_to_hub(const Invocation& args, NodeSession& session, const st
   return fail(as_unknown_node(session.client(), name, response.error()));
 }
 
-void warn_of_moved_hub(CliContext& cli, const Value& added) {
+void report_moved_hub(CliContext& cli, const Value& added) {
   if (strands_machines(added))
-    cli.terminal.err("warning: " + cell_text(added["hub_loss"]["message"]) +
+    cli.terminal.err(cell_text(added["hub_loss"]["message"]) +
                      "; a machine that misses this change, or cannot reach the new address, is cut off until "
                      "you start it with another --hub\n");
 }
@@ -86,12 +86,16 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
   if (!port) return fail(port.error());
   Value request{{"address", args.text("address")}, {"users", args.has("users")}};
   if (args.has("port")) request.set("port", *port);
+  QueryBuilder query("");
+  if (args.has("dry-run")) query.add("dry_run", "true");
+  const Result<Value> added =
+      ServiceWarnings(args, cli, session).send_accepted(query, [&](const std::string& target) {
+        return post_to_hub(args, session, target, request);
+      });
   if (args.has("dry-run")) {
-    const Result<Value> plan = post_to_hub(args, session, dry_run_target(""), request);
-    if (plan) warn_of_moved_hub(cli, *plan);
-    return report_dry_run(cli, plan);
+    if (added) report_moved_hub(cli, *added);
+    return report_dry_run(cli, added);
   }
-  const Result<Value> added = post_to_hub(args, session, "", request);
   if (!added) return fail(added.error());
   const std::string name = cell_text((*added)["node_id"]), listens = cell_text((*added)["port"]),
                     address = cell_text((*added)["address"]);
@@ -99,14 +103,14 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
       report_change(cli, *added,
                     fmt::format("{} is a hub for {}, and listens on port {}", name,
                                 args.has("users") ? "machines and users" : "machines only", listens));
-  warn_of_moved_hub(cli, *added);
+  report_moved_hub(cli, *added);
   if (const Value& earlier = (*added)["earlier_release"]; earlier.size() > 0)
     cli.terminal.err(fmt::format(
         "warning: these nodes run an earlier release, and cannot reach machines that dial out: {}\n",
         cell_text(earlier)));
   if ((*added)["connected"] != Value(true)) {
     cli.terminal.err(
-        fmt::format("warning: the coordinator cannot connect to it, so no machine can join there: {}; open "
+        fmt::format("error: the coordinator cannot connect to it, so no machine can join there: {}; open "
                     "TCP port {} on {}\n",
                     cell_text((*added)["error"]), listens, name));
     return exit_partial;
@@ -158,6 +162,7 @@ Command hub_command() {
                   {.names = "--users",
                    .purpose =
                        "also let users reach a coordinator at this address, which exposes its whole API"},
+                  accept_option,
                   dry_run_option},
       .option_sets = request_options,
       .examples = {"p2p_admin hub add dmz1 --address hub1.example.com:8443",
