@@ -183,6 +183,7 @@ test('more copies than machines are no success, and a machine that is off is nam
   await page.getByRole('dialog').getByRole('alert').first().waitFor();
   await confirm(page, 'Change copies');
   await rollout(page).getByText('not every node is as it should be').waitFor();
+  await region(page, 'Deployments').getByRole('listitem').first().getByText('incomplete').waitFor();
   assert.equal((await api(page, 'GET', '/deployments/shop')).copies.running, 2);
   process.kill(Number(workerPid));
   const off = page.getByText(/(No data from|machines are off).* web-2/);

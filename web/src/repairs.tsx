@@ -62,7 +62,7 @@ function chooseCopies(service: string, possible: string[], done: Done, chosen = 
   const details = (
     <p>
       <label>
-        {t('which')}
+        {t('which')}{' '}
         <select required onChange={(event) => chooseCopies(service, possible, done, event.currentTarget.value)}>
           <option value="" selected={!chosen} disabled>{t('choose')}</option>
           {[...possible, allCopies].map((one) => <option key={one} value={one} selected={one === chosen}>{one === allCopies ? t('all', { n: possible.length }) : one}</option>)}

@@ -13,7 +13,7 @@ export const namesOf = (risks: Risk[]): string[] => [...new Set(risks.map((risk)
 /** The risks for which the node has refused a request that accepted `known`. Empty for any other error. */
 export function furtherRisks(error: unknown, known: Risk[]): Risk[] {
   if (!(error instanceof ApiError)) return [];
-  const { reason, risks = [] } = error.problem as { reason?: string; risks?: Risk[] };
+  const { reason, risks = [] } = error.problem;
   return reason === 'risk' ? risks.filter((risk) => !namesOf(known).includes(risk.accept)) : [];
 }
 
@@ -24,6 +24,9 @@ export async function planWithRisks<T>(dryRun: (accept: string[]) => Promise<T>)
     try {
       return { plan: await dryRun(namesOf(risks)), risks };
     } catch (error) {
+      // A user who may not accept the risks must still learn what they are.
+      if (risks.length > 0 && error instanceof ApiError && error.problem.status === 403)
+        throw new ApiError({ ...error.problem, detail: risks.map((risk) => risk.text).join('; '), hint: error.message });
       const further = furtherRisks(error, risks);
       if (further.length === 0 || refusals === mostRefusals) throw error;
       risks.push(...further);

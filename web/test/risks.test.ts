@@ -21,6 +21,11 @@ test('a node that keeps refusing is not asked for ever', async () => {
   await assert.rejects(planWithRisks((accept) => Promise.reject(refusal(`outage:s${accept.length}`))), ApiError);
 });
 
+test('a user who may not accept a risk is told the risk', async () => {
+  const forbidden = new ApiError({ title: 'Forbidden', status: 403 });
+  await assert.rejects(planWithRisks((accept) => Promise.reject(accept.length > 0 ? forbidden : refusal('outage:db'))), /outage:db/);
+});
+
 test('a rollback skips a change of copies only to the version that ran directly before', () => {
   const after = (...newestFirst: string[]) => {
     const recent = newestFirst.map((text) => text.split(' ')).map(([kind, version, outcome = 'done']) => ({ kind, package: version, outcome }));

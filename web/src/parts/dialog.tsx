@@ -84,7 +84,7 @@ function Asked({ act }: { act: Act }) {
   const needsCount = n > mostWithoutCount;
   const risks = [...(act.risks ?? []), ...lateRisks];
   const accept = namesOf(risks);
-  const warnings = act.warnings?.filter((warning) => !risks.some((risk) => risk.text === warning));
+  const isNoRisk = (text: string) => !risks.some((risk) => risk.text === text); // a plan repeats the risks that it has accepted
   // Over another page, the question would seem to be about that page. Work that has begun keeps its dialog, to show a failure.
   useLayoutEffect(() => {
     const withdraw = () => {
@@ -117,8 +117,8 @@ function Asked({ act }: { act: Act }) {
         <p>{act.effect}</p>
         {act.lead}
         {risks.length > 0 && <RiskList risks={risks} isLate={lateRisks.length > 0} />}
-        {warnings?.map((warning) => <p key={warning} class="note bad" role="alert"><WarningIcon /> <Sentence text={warning} /></p>)}
-        {act.notes?.map((note) => <p key={note} class="note"><Sentence text={note} /></p>)}
+        {act.warnings?.filter(isNoRisk).map((warning) => <p key={warning} class="note bad" role="alert"><WarningIcon /> <Sentence text={warning} /></p>)}
+        {act.notes?.filter(isNoRisk).map((note) => <p key={note} class="note"><Sentence text={note} /></p>)}
         {n > 0 && <p>{t('nodes', { n, names: act.nodes.join(', ') })}</p>}
         {act.details}
         <CommandLine command={accept.length > 0 ? `${act.command} --accept ${quoted(accept.join(','))}` : act.command} />

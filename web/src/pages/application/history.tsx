@@ -22,18 +22,18 @@ const t = texts({
   en: {
     title: 'Deployments', role: 'Viewing deployments requires the operator role.', byHand: 'This service was not deployed: its folder was put on its machines by hand.', older: 'This node’s release keeps no list of deployments.', details: 'Steps and nodes',
     deploy: 'Deployment', rollback: 'Rollback', canary: 'Canary', copies: 'Copies: {n}', remove: 'Removal', all: 'all', dirty: 'with uncommitted changes', took: 'took {time}', crashes: { one: '{n} crash', other: '{n} crashes' },
-    running: 'in progress', done: 'done', failed: 'failed', rolled_back: 'undone', superseded: 'superseded', on_trial: 'on trial', crashesOrMore: '{n}+ crashes', back: 'Roll back to this version',
+    running: 'in progress', done: 'done', failed: 'failed', rolled_back: 'undone', superseded: 'superseded', on_trial: 'on trial', incomplete: 'incomplete', crashesOrMore: '{n}+ crashes', back: 'Roll back to this version',
     cut: 'Older deployments were dropped, because the cluster’s table of deployments has no room for them.', kept: 'Only the last {n} deployments are kept.',
   },
   ru: {
     title: 'Развёртывания', role: 'Для развёртываний нужна роль operator.', byHand: 'Этот сервис не развёртывали: его папку положили на машины вручную.', older: 'Версия этого узла не хранит список развёртываний.', details: 'Шаги и узлы',
     deploy: 'Развёртывание', rollback: 'Возврат', canary: 'Пробная версия', copies: 'Копий: {n}', remove: 'Удаление', all: 'все', dirty: 'с незафиксированными правками', took: 'заняло {time}', crashes: { one: '{n} сбой', few: '{n} сбоя', many: '{n} сбоев', other: '{n} сбоя' },
-    running: 'идёт', done: 'выполнено', failed: 'не удалось', rolled_back: 'отменено', superseded: 'заменено другим', on_trial: 'на испытании', crashesOrMore: 'сбоев: {n}+', back: 'Вернуть эту версию',
+    running: 'идёт', done: 'выполнено', failed: 'не удалось', rolled_back: 'отменено', superseded: 'заменено другим', on_trial: 'на испытании', incomplete: 'выполнено не полностью', crashesOrMore: 'сбоев: {n}+', back: 'Вернуть эту версию',
     cut: 'Более ранние развёртывания удалены: для них нет места в таблице развёртываний кластера.', kept: 'Хранятся только последние развёртывания ({n}).',
   },
 });
 
-const states = { running: 'starting', done: 'done', failed: 'failed', rolled_back: 'rolled_back', superseded: 'skipped', on_trial: 'on_trial' };
+const states = { running: 'starting', done: 'done', failed: 'failed', rolled_back: 'rolled_back', superseded: 'skipped', on_trial: 'on_trial', incomplete: 'degraded' };
 
 function RollBackTo({ service, to, started }: { service: string; to: string; started: () => void }) {
   const [refusal, setRefusal] = useState<unknown>(null);
@@ -46,9 +46,9 @@ function RollBackTo({ service, to, started }: { service: string; to: string; sta
   );
 }
 
-/** `isCut`: it may have had more crashes than are listed. */
-function Entry({ past, crashes, isCut, children }: { past: PastDeployment; crashes: number; isCut: boolean; children: ComponentChildren }) {
-  const outcome = past.on_trial ? 'on_trial' : past.outcome;
+/** `isCut`: it may have had more crashes than are listed. `isUnmet`: it is the latest, and a part of it is missing. */
+function Entry({ past, crashes, isCut, isUnmet, children }: { past: PastDeployment; crashes: number; isCut: boolean; isUnmet: boolean; children: ComponentChildren }) {
+  const outcome = past.on_trial ? 'on_trial' : isUnmet && past.outcome === 'done' ? 'incomplete' : past.outcome;
   const { tone, icon } = lookOf(states[outcome]);
   const took = past.finished_at ? secondsOf(past.finished_at) - secondsOf(past.at) : 0;
   return (
@@ -92,7 +92,7 @@ export function History(props: { service: string; deployment: Deployment | null;
       {shown.length > 0 && (
         <ol class="timeline">
           {shown.map((past, at) => (
-            <Entry key={past.at + past.kind + past.package} past={past} crashes={counts[at]!} isCut={secondsOf(past.at) < since}>
+            <Entry key={past.at + past.kind + past.package} past={past} crashes={counts[at]!} isCut={secondsOf(past.at) < since} isUnmet={at === 0 && Boolean(deployment?.unmet?.length)}>
               {offersRollback(past) && <RollBackTo service={service} to={past.package} started={props.started} />}
             </Entry>
           ))}
