@@ -19,7 +19,7 @@ class Run(BaseService):
         return self.node_id
 """
 OUTAGE = "shop: no ready copy remains without web1"
-DISABLE = ("service", "disable", "shop")
+DISABLE = ("service", "disable", "shop", "--node")
 
 
 class SimultaneousChanges(NetworkCase):
@@ -40,7 +40,7 @@ class SimultaneousChanges(NetworkCase):
         self.ctl.ran("service", "enable", "shop", "--role", "worker")
         until(lambda: len(self.serving()) == 2, self.ctl.text)
         for name in ("web1", "web2"):
-            until(lambda name=name: self.ctl.run("forget", name, "--remove", "--dry-run", "--keep-available"), self.ctl.text)
+            until(lambda name=name: self.ctl.run("forget", name, "--remove", "--dry-run"), self.ctl.text)
 
     def delay_surveys(self):
         """Commands then see both copies ready at once, and wait seconds for the holder of another service before they act."""
@@ -59,22 +59,22 @@ class SimultaneousChanges(NetworkCase):
         results = self.at_once((*on_web1, "--keep-available"), (*on_web2, "--keep-available"))
         self.assertEqual(sorted(ran.returncode for ran in results), [0, 1], results)
         refused = [ran.returncode for ran in results].index(1)
-        self.assertRegex(results[refused].stderr, "shop: no ready copy remains.*nothing was changed")
+        self.assertRegex(results[refused].stderr, "shop: no ready copy remains.*(nothing was changed|--accept outage:shop)")
         self.assertIn(("web1", "web2")[refused], self.serving())
 
     def test_of_two_commands_that_each_stop_one_of_two_copies_the_second_refuses_or_warns(self):
         self.delay_surveys()
-        self.only_one_succeeds((self.web1, *DISABLE), (self.web2, *DISABLE))
+        self.only_one_succeeds((self.web1, *DISABLE, "web1"), (self.web2, *DISABLE, "web2"))
         self.enable_both()
-        results = self.at_once((self.web1, *DISABLE), (self.ctl, *DISABLE, "--node", "web2"))
+        results = self.at_once((self.web1, *DISABLE, "web1"), (self.ctl, *DISABLE, "web2"))
         self.assertEqual([ran.returncode for ran in results], [0, 0], results)
         self.assertIn("shop: no ready copy remains", results[0].stderr + results[1].stderr)
         self.assertEqual(self.serving(), [])
         self.enable_both()
-        self.only_one_succeeds((self.ctl, "label", "web1", "env=test"), (self.web2, *DISABLE))
+        self.only_one_succeeds((self.ctl, "label", "web1", "env=test"), (self.web2, *DISABLE, "web2"))
 
     def test_mcp_and_the_python_client_show_the_warnings_of_plans_and_jobs(self):
-        self.web2.run(*DISABLE)
+        self.web2.run(*DISABLE, "web2")
         self.enterContext(network_of(self.ctl))
         key = self.ctl.run("user", "add", "ci", "--role", "admin", "--api-key", "-q").strip()
         client = self.enterContext(p2p.Cluster(environ={"P2P_COORD": self.ctl.at, "P2P_API_TOKEN": key}))
@@ -85,8 +85,8 @@ class SimultaneousChanges(NetworkCase):
             self.assertFalse(result.get("isError"), result)
             return result["content"][0]["text"]
 
-        self.assertIn(f"Warning: {OUTAGE}", summary("plan_job", reboot={}, select={"nodes": ["web1"]}))
-        self.assertIn(OUTAGE, " ".join(client.plan(p2p.Reboot(), node="web1").warnings))
+        self.assertRegex(summary("plan_job", reboot={}, select={"nodes": ["web1"]}, accept=["outage:shop"]), '"notes":."shop')
+        self.assertRaisesRegex(p2p.RiskNotAccepted, "outage:shop", client.plan, p2p.Reboot(), node="web1")
 
         job = client.run("true", node="web1")[0].job_id
         self.ctl.stop()

@@ -25,7 +25,7 @@ class Run(BaseService):
         await cluster.store_put(self, "order", {"count": count})
         await self.proxy.system.ping()
 """
-WEB = {"nodes": ["web"]}
+WEB, ALL = {"nodes": ["web"]}, {"nodes": ["*"]}
 JOBS = {"command": "echo $((6 * 7))", "unit": {"name": "shop", "action": "restart"}, "config": {"log.level": "info"},
         "patch": {"security": True, "check": "true patch-1"}, "upgrade": {"packages": ["a" * 64]},
         "reboot": {"check": "true reboot-1"}}
@@ -100,8 +100,8 @@ class Tour:
                               key="once", select={"labels": ["env=prod"], "where": ["os.id!=none"]}, **{"as": "root"})
         self.use("retryJob", failed, env={"A": "b"}, dry_run=True)
         self.wait("getJob", self.use("retryJob", failed, env={"A": "b"})["job_id"], "failed")
-        self.use("cancelJob", self.use("startJob", command="true", wait_offline_ms=60000)["job_id"])
-        self.use("compareConfig", select={"nodes": ["*"]})
+        self.use("cancelJob", self.use("startJob", command="true", select=ALL, wait_offline_ms=60000)["job_id"])
+        self.use("compareConfig", select=ALL)
 
     def runbooks(self):
         book = {"name": "vacuum", "job": {"command": "true", "select": WEB}, "schedule": {"cron": "0 0 29 2 *"},
@@ -149,9 +149,11 @@ class Tour:
         self.use("getBroadcast", sent["broadcast_id"])
         self.use("cancelBroadcast", sent["broadcast_id"])
         self.use("getTrace", sent["trace_id"])
-        self.use("startJob", reboot={}, dry_run=True)
+        self.use("startJob", reboot={}, select=ALL, dry_run=True, refused=True)
+        self.use("startJob", reboot={}, select=ALL, dry_run=True, accept=["outage"])
         self.use("disableService", "shop", query="node=web&dry_run=1")
-        self.use("drainNode", "web", query="dry_run=1")
+        self.use("drainNode", "web", query="dry_run=1", refused=True)
+        self.use("drainNode", "web", query="dry_run=1&accept=outage")
         self.use("resumeNode", "web", query="dry_run=1")
         self.use("reloadService", "system", query="dry_run=1")
         self.use("invalidateCache", query="dry_run=1", all=True)
@@ -243,10 +245,14 @@ class Tour:
         self.use("setTitle", title="production", color="red")
         for operation in ("getTitle", "clearTitle"):
             self.use(operation)
-        for operation, name in (("removeHub", "web"), ("drainNode", "web"), ("resumeNode", "web"), ("removeDeployment", "shop"),
+        self.use("removeHub", "web")
+        self.use("drainNode", "web", query="accept=outage")
+        for operation, name in (("resumeNode", "web"), ("removeDeployment", "shop"),
                                 ("removeStoreKeys", "shop"), ("removeReceiver", "ops"), ("removeRunbook", "vacuum"),
-                                ("deleteUser", "eve"), ("forgetNode", "off"), ("removeNode", "web")):
+                                ("deleteUser", "eve"), ("forgetNode", "off")):
             self.use(operation, name)
+        self.use("removeNode", "web", refused=True)
+        self.use("removeNode", "web", query="accept=outage,data")
         self.use("dismissRecoveryWarning")
         self.use("rotateKey", key="jwt")
         unmoved = [row["id"] for row in self.use("rotateCa")["unmoved"] if row["kind"] != "coordinator"]
