@@ -139,6 +139,13 @@ test('a unit change waits for a busy machine, and an unknown outcome is retried 
   await close(page);
 });
 
+test('a label that excludes no machine keeps a command from running', async () => {
+  const page = await open('run?label=!team=lba');
+  await page.getByText('These exclusions match no node: !team=lba').waitFor();
+  assert.equal(await button(page, 'Run on 4 nodes').isDisabled(), true);
+  await close(page);
+});
+
 test('a runbook names its services, and pausing it keeps their grant', async () => {
   const page = await open('run');
   await api(page, 'POST', '/runbooks', { runbooks: [{ name: 'heal', job: { command: 'true' }, for: ['watcher', 'guard'] }] });
