@@ -194,7 +194,7 @@ async def common_selectors(session: Session, groups: Iterable[Mapping[str, Selec
 
 
 async def check_exclusions(session: Session, selection: Selection) -> None:
-    """For an action on a list of nodes. The node checks the exclusions only of the actions whose selectors it gets."""
+    """For an action on a list of nodes, which an earlier release returns even if an exclusion matches nothing."""
     for name in ("node", "tag", "label"):
         for term in selection.terms(name):
             if term.startswith("!") and not await _matches_any(session, name, term[1:]):

@@ -1,5 +1,5 @@
 // Chooses nodes by their names, labels and facts, and how many work at the same time. All of it is in the address.
-import { globTest, select, wordsOf } from '../globs.ts';
+import { select, wordsOf } from '../globs.ts';
 import { nodes as known } from '../live.ts';
 import { isOff, type Node } from '../model.ts';
 import { parameter, setParameters } from '../route.ts';
@@ -28,16 +28,8 @@ const shownNames = 20;
 
 const listed = (names: string[]) => names.slice(0, shownNames).join(', ') + (names.length > shownNames ? ` … (${names.length})` : '');
 
-function hasLabel(node: Node, term: string): boolean {
-  const [key, glob] = term.split(/=(.*)/s);
-  return Object.entries(node.labels ?? {}).some(([name, value]) => name === key && (glob === undefined || globTest(glob, '').test(value)));
-}
-
-/** A mistyped exclusion would reach the machine that it should spare. The node cannot refuse it, because it gets only names. */
-function idleExclusions(unmatched: string[], labels: string[], all: Node[]): string[] {
-  const isIdle = (term: string) => !all.some((node) => hasLabel(node, term.slice(1)));
-  return [...unmatched, ...labels.filter(isIdle)].filter((word) => word.startsWith('!'));
-}
+/** A mistyped exclusion would reach the machine that it should spare. */
+const idleExclusions = (unmatched: string[]) => unmatched.filter((word) => word.startsWith('!'));
 
 /** The machines that a command for the whole fleet must account for: also those that are off, unless they were ephemeral. */
 export const fleetOf = (all: Node[] | null): Node[] => (all ?? []).filter((node) => !isOff(node) || node.in_inventory !== false);
@@ -46,7 +38,6 @@ export interface Targets {
   nodes: string[];
   off: string[]; // machines that match but are off, whether they are among `nodes` or not
   unmatched: string[];
-  idle: string[]; // exclusions of names or labels that match nothing
   invalid: string[];
   beyond: string[]; // those of `nodes` that the user's rules do not cover
   isNamed: boolean; // somebody has written which nodes
@@ -70,20 +61,18 @@ export function useTargets(offering: Node[], allowed: Set<string> | null, stops 
   const ids = new Set(chosen.map((node) => node.node_id));
   const nodes = offering.map((node) => node.node_id).filter((id) => ids.has(id));
   const beyond = allowed?.size ? nodes.filter((id) => !allowed.has(id)) : [];
-  const idle = idleExclusions(unmatched, selection.label, known.value ?? []);
   const batch = parameter('batch');
   const given = parameter('max_failures');
   const selectors = [...optionsOf('node', isLimited ? [nodes.join(',')] : words), ...selectionOptions(selection)];
   return {
     nodes,
     off: fleetOf(chosen).filter(isOff).map((node) => node.node_id),
-    unmatched: unmatched.filter((word) => !idle.includes(word)),
-    idle,
+    unmatched,
     invalid,
     beyond,
     isNamed,
     isLimited,
-    isReady: nodes.length > 0 && idle.length === 0 && beyond.length === 0 && allowed?.size !== 0,
+    isReady: nodes.length > 0 && idleExclusions(unmatched).length === 0 && beyond.length === 0 && allowed?.size !== 0,
     selection,
     named: new Set(named.map((node) => node.node_id)),
     batch,
@@ -93,7 +82,9 @@ export function useTargets(offering: Node[], allowed: Set<string> | null, stops 
 }
 
 export function TargetPicker({ targets, most }: { targets: Targets; most?: number | string }) {
-  const { nodes, off, unmatched, idle, invalid, beyond, selection, batch, maxFailures } = targets;
+  const { nodes, off, invalid, beyond, selection, batch, maxFailures } = targets;
+  const idle = idleExclusions(targets.unmatched);
+  const unmatched = targets.unmatched.filter((word) => !idle.includes(word));
   return (
     <>
       <div class="field">
