@@ -101,7 +101,6 @@ Value end_item(const CommandOutcome& outcome, bool is_cancelled) {
   if (outcome.end == End::no_directory || outcome.end == End::not_started) end.set("started", false);
   if (const std::string error = error_of(outcome, is_cancelled); !error.empty()) end.set("error", error);
   if (outcome.is_filter_cut) end.set("output_dropped", true);
-  if (outcome.is_out_masked) end.set("output_masked", true);
   if (!outcome.ended_jobs.empty()) end.set("note", note_of(outcome.ended_jobs));
   return end;
 }

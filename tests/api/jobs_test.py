@@ -57,7 +57,8 @@ class Jobs(ClusterCase):
         mark = self.folders.home / "ran"
         unclear = (None, {}, {"labels": []}, {"nodes": None}, {"nodes": [], "role": "worker"}, {"nodes": ["!typo"]})
         for more in ({}, {"dry_run": True}, *({"select": select} for select in unclear)):
-            self.assertError(self.first.post("/jobs", {"command": f"touch {mark}", **more}), 422, "invalid_params")
+            answer = self.first.post("/jobs", {"command": f"touch {mark}", **more})
+            self.assertEqual((answer.status, answer.code), (422, "invalid_params"), more)
         self.assertEqual(self.first.get("/jobs").json["total"], 0)
         self.assertEqual(self.wait_end(self.start("true", select={"nodes": ["*"]}))["success_count"], 3)
         self.assertFalse(mark.exists())

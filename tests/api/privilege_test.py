@@ -8,6 +8,7 @@ from testbed.local.node import in_background, main, run_program
 from testbed.wire import until
 
 SECRET = "hunter2-7f3a9c41"
+ALL = {"select": {"nodes": ["*"]}}
 
 
 class Privilege(ClusterCase):
@@ -28,7 +29,7 @@ class Privilege(ClusterCase):
         return run_program(self.folders, *words, env={"P2P_COORD": f"127.0.0.1:{self.first.port}", **env})
 
     def start(self, **body):
-        answer = self.first.post("/jobs", {"select": {"nodes": ["*"]}, **body})
+        answer = self.first.post("/jobs", ALL | body)
         self.assertEqual(answer.status, 200, answer)
         return answer.json["job_id"]
 
@@ -55,8 +56,8 @@ class Privilege(ClusterCase):
         for scopes in (["rpc:system/service_action", "read:cluster", "admin:broadcast"], ["admin:broadcast"],
                        ["admin:broadcast", "rpc:system/execute_command@other"], ["rpc:system/execute_command"]):
             token = self.first.token(scopes=scopes)
-            for verb, path, body in (("POST", "/jobs", {"command": f"touch {ran}"}), ("POST", f"/jobs/{job}/retry", {}),
-                                     ("POST", "/jobs", {"script": f"touch {ran}"}), ("DELETE", f"/jobs/{job}", None),
+            for verb, path, body in (("POST", "/jobs", {"command": f"touch {ran}", **ALL}), ("POST", f"/jobs/{job}/retry", {}),
+                                     ("POST", "/jobs", {"script": f"touch {ran}", **ALL}), ("DELETE", f"/jobs/{job}", None),
                                      ("GET", f"/jobs/{job}?request=1", None), ("GET", f"/jobs/{job}/output", None)):
                 self.assertEqual(self.first.request(verb, path, body, token).status, 403, (scopes, verb, path))
             self.assertEqual(self.first.request("GET", "/jobs", None, token).json.get("jobs", []), [])
@@ -143,7 +144,7 @@ class Privilege(ClusterCase):
         self.assertEqual((code, out.count(SECRET.upper()), out.count(f"[] {self.folders.home}\n")), (0, 2, 2), out + said)
 
         for env in ({"1A": SECRET}, {"A=B": SECRET}, {"A": [SECRET]}, {"A": SECRET + "\0"}, {"A": SECRET * 9000}, [SECRET]):
-            for answer in (self.first.post("/jobs", {"command": "true", "env": env}),
+            for answer in (self.first.post("/jobs", {"command": "true", "env": env, **ALL}),
                            self.first.rpc("system/start_command", {"job": "j", "command": "true", "env": env})):
                 self.assertEqual(answer.code, "invalid_params", answer)
                 self.assertNotIn(SECRET, json.dumps(answer.json))

@@ -116,7 +116,8 @@ class OneNode(harness.NodeCase):
         job = {"script": "cd /\necho $P2P_PARAM_WORD\n", "select": {"nodes": [self.node.id]}}
         good = book("night", job, params=[WORD], schedule={"cron": "0 0 29 2 *"})
         self.assertEqual(apply(self.node, good)["warnings"], [])
-        for text, edit in (("all machines", {"select": {}}), ("--node m22", {"select": {"nodes": [self.node.id, "m22"]}}),
+        self.assertIn("all machines", str(apply(self.node, good | {"job": {"script": job["script"]}}, dry_run=True)["warnings"]))
+        for text, edit in (("--node m22", {"select": {"nodes": [self.node.id, "m22"]}}),
                            ("selects no machine", {"select": {"labels": ["team=bd"]}}), ("ABSENT", {"vars": ["ABSENT"]}),
                            ("not mention $P2P_PARAM_WORD", {"script": "ls"}), ("$P2P_PARAM_word", {"script": "$P2P_PARAM_word"})):
             self.assertIn(text, str(apply(self.node, good | {"job": job | edit}, dry_run=True)["warnings"]))

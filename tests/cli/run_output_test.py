@@ -141,11 +141,6 @@ class Output(RunCase):
             self.assertEqual(log.wait(), 0)
         self.assertEqual(gzip.decompress(self.path("again").read_bytes()), b"hello\n")
 
-    def test_raw_output_with_a_masked_secret_is_no_success(self):
-        self.works("var", "set", "DUMP_KEY", "--secret", "--node", self.ids[0], "--yes", stdin="hunter2-secret")
-        done = self.on_one("--var", "DUMP_KEY", "--raw", "--", "echo $DUMP_KEY")
-        self.assertEqual((done.code, done.out), (7, "***\n"), done)
-
     def test_long_lines_and_their_characters_stay_whole(self):
         line = "a" + "€" * 1_000_000
         self.path("long").write_text(f"{line}\nend", encoding="utf-8")

@@ -84,6 +84,7 @@ Value end_in_service(system_service::CommandOutcome outcome, bool is_cancelled, 
   for (system_service::EndedJob& job : std::exchange(outcome.ended_jobs, {}))
     killed.push_back(std::move(job.name));
   Value ended = system_service::end_item(outcome, is_cancelled);
+  if (outcome.is_out_masked) ended.set("output_masked", true);
   if (const std::vector<std::string> warnings = leftovers.warnings(std::move(killed)); !warnings.empty())
     ended.set("warnings", Value(Array(warnings.begin(), warnings.end())));
   return ended;

@@ -77,7 +77,7 @@ void add_chunks(const Value& item, JobNode& node, bool has_room, std::string& ro
   if (item["ended"]["output_masked"] == Value(true))
     write_row(Value{{"node_id", node.id},
                     {"stream", "stderr"},
-                    {"text", "a secret was replaced by *** in the standard output"},
+                    {"text", "a secret of the service was replaced by *** in the standard output"},
                     {"notice", true},
                     {"masked", true}},
               rows);

@@ -52,6 +52,7 @@ Value unit_broadcast_document(const JobSummary& job, WallTime now) {
       {"self_excluded", false},
       {"target_domain", nullptr},
       {"running", job.is_running()},
+      {"complete", !job.is_running() && job.success_count == job.total_count},
       {"trace_id", job.work.trace_id}};
 }
 

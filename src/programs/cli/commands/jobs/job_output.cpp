@@ -332,11 +332,9 @@ bool JobOutput::finish(Value job) {
   if (!is_complete) cli_.terminal.err("error: the output is incomplete\n" + missing);
   if (is_altered_)
     cli_.terminal.err(
-        std::string(
-            "error: the output is altered, because a secret was replaced by ***; do not use it as a dump\n"
-            "hint:  let the command write a file") +
-        (job["in"].is_null() ? ", and fetch that with p2p_admin cp\n"
-                             : " in $DATA_DIR, and fetch that with p2p_admin service backup --live\n"));
+        "error: the output is altered, because a secret of the service was replaced by ***; do not use it as "
+        "a dump\nhint:  let the command write a file in $DATA_DIR, and fetch that with p2p_admin service "
+        "backup --live\n");
   if (printer_.has_altered_binary())
     cli_.terminal.err(
         fmt::format("error: the output is binary or not UTF-8, and was altered by printing it as text\n"

@@ -74,6 +74,7 @@ class UnitJobReader {
     update(Value(job_));
     Value outcomes = Value::object();
     for (const auto& [outcome, count] : counts_) outcomes.set(outcome, count);
+    const bool is_complete = has_ended() && !has_timed_out && counts_["ok"] == shown_.size();
     take_(json::dump(Value{{"summary", with_facts(Value{{"broadcast_id", id_},
                                                         {"job_id", job_["job_id"]},
                                                         {"success_count", counts_["ok"]},
@@ -86,6 +87,7 @@ class UnitJobReader {
                                                         {"self_excluded", false},
                                                         {"target_domain", nullptr},
                                                         {"running", false},
+                                                        {"complete", is_complete},
                                                         {"trace_id", trace_}})}}));
   }
 
