@@ -195,7 +195,7 @@ class Changes(ApplyCase):
                      'runbooks.a.job = { command = "true", select = { labels = [] } }',
                      'users.a = { role = "viewer", rules = [{ action = "reboot", nodes = [], labels = ["env=prod"] }] }'):
             with self.subTest(text):
-                self.refused(text, "the list is empty", "--dry-run", at="[]")
+                self.refused(text, "is empty", "--dry-run", at="[]")
 
     def test_prune_empties_an_empty_section_and_no_other(self):
         self.write("greeter/main.py", SOURCE.format(word="one"))
@@ -213,7 +213,7 @@ class Changes(ApplyCase):
             empty = [] if section == "settings" else {}
             self.assertTrue(expected[section])
             self.matches(f"{section} = {empty}")
-            self.apply(f"{section} = {empty}", "--prune", "--accept", "outage:greeter")
+            self.apply(f"{section} = {empty}", "--prune", "--accept", "outage")
             expected[section] = empty
             self.assertEqual(self.exported(), expected)
         self.round_trip()

@@ -92,7 +92,7 @@ Value limits() {
 
 Value variable() {
   const Value name = word("The name of a variable or secret");
-  const Array types(std::begin(var_type_names), std::end(var_type_names));
+  const Array types(declarable_var_types.begin(), declarable_var_types.end());
   return either("What supplies the value", name,
                 table("A variable with a type", {{"name", name}, {"type", choice(types, "Its type")}})
                     .set("required", Value::array({"name", "type"})));
