@@ -54,6 +54,30 @@ module.exports = class Run extends BaseService {
   repair() { this.works = true; this.release(); return this.spawn(this.consume).done; }
 };
 """
+RESTARTED_PYTHON = """
+import asyncio
+from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    async def initialize(self):
+        self.spawn(self.consume(None))
+
+    async def consume(self, queue):
+        await queue.get()
+
+    @service_method(public=True)
+    async def restart(self):
+        self.spawn(self.consume(asyncio.Queue()))
+"""
+RESTARTED_JAVASCRIPT = """
+const { BaseService } = require('p2p-admin-service');
+module.exports = class Run extends BaseService {
+  static methods = { restart: { public: true } };
+  initialize() { this.spawn(this.consume); }
+  consume() { return this.sleep(this.seconds); }
+  restart() { this.seconds = 3600; this.spawn(this.consume); }
+};
+"""
 CPP = """
 #include <p2p/service.hpp>
 struct Run : p2p::BaseService {
@@ -86,17 +110,23 @@ class Case(unittest.TestCase):
 
 
 class StoppedWork(Case):
-    def wait_warnings(self, *wanted):
+    def wait_listed(self, problems, warnings):
         def listed():
-            rows = json.loads(self.cli("status", "-o", "json")[1])["warnings"]
-            return sorted(re.findall(r"the \w+ \w+ (?:is overdue|has crashed)", str([row["warning"] for row in rows])))
+            status = json.loads(self.cli("status", "-o", "json")[1])
+            return [re.findall(r"the \w+ \w+ (?:is overdue|has crashed)", str([row[kind] for row in status[kind + "s"]]))
+                    for kind in ("problem", "warning")]
 
-        until(lambda: listed() == list(wanted), lambda: f"{wanted}, not {listed()}", 45)
+        until(lambda: listed() == [problems, warnings], lambda: f"{problems, warnings}, not {listed()}", 45)
+
+    def check_a_task_that_keeps_running_replaces_the_crashed_one(self):
+        self.wait_listed(["the task consume has crashed"], [])
+        self.node.call("shop/restart")
+        self.wait_listed([], [])
 
     def check_reported_until_repaired(self):
-        self.wait_warnings("the task consume has crashed", "the timer scan is overdue")
+        self.wait_listed(["the task consume has crashed"], ["the timer scan is overdue"])
         self.node.call("shop/repair")
-        self.wait_warnings()
+        self.wait_listed([], [])
         self.assertEqual([self.node.log().count(text) for text in ("scan is overdue", "background task failed")], [1, 1])
 
     def test_python(self):
@@ -111,7 +141,16 @@ class StoppedWork(Case):
 
     def test_cpp_in_its_own_process(self):
         self.start({"main.cpp": CPP, "service.toml": 'isolation = "process"'})
-        self.wait_warnings("the task consume has crashed")
+        self.wait_listed(["the task consume has crashed"], [])
+
+    def test_python_starts_its_task_again(self):
+        self.start({"main.py": RESTARTED_PYTHON})
+        self.check_a_task_that_keeps_running_replaces_the_crashed_one()
+
+    @nodejs.needed
+    def test_nodejs_starts_its_task_again(self):
+        self.start({"main.js": RESTARTED_JAVASCRIPT, "service.toml": 'nodejs = "node"'})
+        self.check_a_task_that_keeps_running_replaces_the_crashed_one()
 
 
 class Debugger(Case):

@@ -52,23 +52,29 @@ class Checks(HealthCase):
         self.start(QUICK_CHECKS + '[methods.health_check]\nrole = "operator"\ncache_ttl = 600\n')
         self.wait_health(self.bad, "healthy")
         first = self.announced(self.bad)
-        self.file(self.bad, "health").write_text('{"status": "running"}')
-        self.wait_listed(f'shop on {self.bad.id}: its status is "running"', "warning")
+        self.file(self.bad, "health").write_text('{"status": "degraded"}')
+        self.wait_listed(f'shop on {self.bad.id}: its status is "degraded"', "warning")
         self.wait_more_checks(self.bad)
         self.assertEqual((self.announced(self.bad), self.skipped(self.entry)), (first, {}))
         self.assertEqual(self.cli("status", "--check")[0], 0)
         self.assertEqual(self.bad.metric("p2p_rpc_requests_total", service="shop"), 0)
         self.assertNotIn("health_check", json.dumps([self.bad.audit(), self.bad.get("/traces").json]))
 
-    def test_checks_that_mislead_get_a_warning_and_count_as_healthy(self):
+    def test_a_check_that_reports_failure_in_its_own_words_is_a_problem(self):
         self.start(QUICK_CHECKS)
-        alternating = '(self.data_dir / "checks").read_text().count("True") % 2 == 0'
-        for result, text in ('"down"', 'returns "down", which counts as healthy'), (alternating, "alternates"):
+        for result, text in ('"down"', 'returned "down"'), ('{"ok": False, "error": "no queue"}', "no queue"):
             self.file(self.bad, "health").write_text(result)
-            self.wait_listed(text, "warning")
-            self.assertIn(text, self.cli("services", "shop")[1])
-            self.assertEqual(self.bad.service("shop")["health"]["state"], "healthy")
-            self.assertEqual(self.cli("status", "--check")[0], 0)
+            self.wait_listed(text)
+            self.assertEqual(self.cli("status", "--check")[0], 1)
+        until(lambda: self.skipped(self.entry) == {self.bad.id: "unhealthy"}, "calls avoid it")
+
+    def test_a_check_that_alternates_gets_a_warning_and_counts_as_healthy(self):
+        self.start(QUICK_CHECKS)
+        self.file(self.bad, "health").write_text('(self.data_dir / "checks").read_text().count("True") % 2 == 0')
+        self.wait_listed("alternates", "warning")
+        self.assertIn("alternates", self.cli("services", "shop")[1])
+        self.assertEqual(self.bad.service("shop")["health"]["state"], "healthy")
+        self.assertEqual(self.cli("status", "--check")[0], 0)
         self.file(self.bad, "health").unlink()
         self.bad.wait_service("shop", lambda service: "warning" not in service["health"])
 
@@ -155,15 +161,18 @@ class Checks(HealthCase):
             until(lambda pid=pid: self.bad.call("shop/pid", target="local") != pid, "it is restarted", 60)
         self.wait_listed("was restarted several times")
 
-    def test_failed_services_start_again_with_the_setting_retry_failed(self):
+    def test_failed_services_start_again_even_if_a_former_setting_says_otherwise(self):
         database = self.folders.path / "database"
         connect = f"open({str(database)!r}).close()"
         services = {"early": python_service(before=connect),
                     "late": python_service(f"    async def initialize(self): {connect}", toml="restart.max_failures = 1")}
         for name, files in services.items():
             self.folders.supply(name, files)
-        node = harness.Node("coordinator", folders=self.folders, env={"P2P_SERVICES_RETRY_FAILED": "true"})
+        harness.write(config := self.folders.path / "config.toml", "[services]\nretry_failed = false\n")
+        node = harness.Node("coordinator", folders=self.folders, args=["--config", config],
+                            env={"P2P_SERVICES_RETRY_FAILED": "false"})
         self.addCleanup(node.close)
+        self.assertNotIn("retry_failed", (node.log() + json.dumps(node.get("/config").json)).lower())
         for name in services:
             node.wait_service(name, lambda service: service["status"] == "failed" and "retry_at" in service)
         harness.write(database, "")
@@ -176,8 +185,55 @@ class Checks(HealthCase):
         folder.mkdir(mode=0o755)
         harness.write(folder / "main.py", python_service(SHOP)["main.py"])
         self.assertEqual(self.cli("deploy", folder, "--healthy-for", "2s")[0], 0)
-        self.file(self.entry, "health").write_text("False")
-        self.assertEqual(self.cli("deploy", folder, "--healthy-for", "2s")[0], 7)
+        for result in "False", '{"ok": False}':
+            self.file(self.entry, "health").write_text(result)
+            self.assertEqual(self.cli("deploy", folder, "--healthy-for", "2s")[0], 7, result)
+
+    def test_a_method_whose_calls_nearly_all_fail_is_a_problem_until_they_succeed(self):
+        self.start()
+        self.file(self.bad, "broken").touch()
+        self.assertEqual(self.answers(self.bad, 40), {None: 40})
+        self.wait_listed(f"shop on {self.bad.id}: the method price fails nearly all of its calls")
+        self.assertEqual(self.cli("status", "--check")[0], 1)
+        self.file(self.bad, "broken").unlink()
+        self.answers(self.bad, 20)
+        until(lambda: self.cli("status", "--check")[0] == 0, "the problem ends")
+
+    def test_faults_from_before_the_upgrade_are_warnings_until_the_service_changes(self):
+        self.folders.supply("shop", python_service(SHOP, toml='restart.if_unhealthy_for = "1s"\n' + QUICK_CHECKS))
+        self.entry = node = self.coordinator()
+        node.stop()
+        self.file(node, "health").write_text('{"ok": False}')
+        self.file(node, "broken").touch()
+        (self.folders.state / f"nodes/{node.port}/inherited-faults").unlink()  # release 1.5.0 has no such file
+        for _ in range(2):
+            node.start()
+            pid = node.wait_call("shop/pid")
+            self.answers(node, 40)
+            self.wait_listed('returned {"ok":false}; this failure is only a warning', "warning")
+            self.wait_listed("fails nearly all of its calls; this is only a warning", "warning")
+            self.wait_more_checks(node)
+            self.assertEqual((self.cli("status", "--check")[0], node.call("shop/pid")), (0, pid))
+            node.stop()
+        main = self.folders.services / "shop" / "main.py"
+        harness.replace(main, main.read_text() + "# version 2\n")
+        node.start()
+        self.wait_listed("1 of 1 copy unhealthy")
+
+    def test_a_healthy_rollout_is_no_problem(self):
+        self.start()
+        folder = self.folders.path / "till"
+        folder.mkdir(mode=0o755)
+        source = python_service()["main.py"]
+        harness.write(folder / "main.py", source)
+        self.assertEqual(self.cli("deploy", folder, "--role", "worker", "--batch", "2", "--healthy-for", "0s")[0], 0)
+        harness.write(folder / "main.py", source + "# version 2\n")
+        self.assertEqual(self.cli("deploy", folder, "--batch", "1", "--healthy-for", "4s", "--detach")[0], 0)
+        differed = 0
+        while self.entry.get("/deployments/till").json["rollout"]["status"] == "running":
+            differed += self.good.service("till")["program"] != self.bad.service("till")["program"]
+            self.assertEqual(self.entry.get("/cluster/problems").json["summary"], [])
+        self.assertGreater(differed, 0)
 
     def test_a_copy_whose_tags_are_full_is_callable_and_announces_its_health(self):
         self.start(QUICK_CHECKS, args=["--tag", "a=" + "x" * 346])  # the longest that is accepted

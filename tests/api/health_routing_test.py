@@ -51,9 +51,8 @@ class Routing(HealthCase):
         self.assertEqual(self.skipped(self.entry), {self.bad.id: "failing"}, "bad input for a named node steers nothing")
         self.assertRegex(self.cli("status")[1], r"on 3 of 3 nodes: \d{4,} calls, \d\d errors")
         self.wait_listed(f"shop on {self.bad.id}: the method price keeps failing", "warning")
-        self.assertEqual(self.cli("status", "--check")[0], 0)
         self.assertEqual(self.answers(self.bad, 30), {None: 30}, "local calls stay")
-        self.wait_listed("has failed at least half of its calls", "warning")
+        self.wait_listed("fails nearly all of its calls")
         self.file(self.bad, "broken").unlink()
         until(lambda: self.answers(self.entry, 100)[self.bad.id] > 0, "the repaired copy is used", 30)
 

@@ -110,12 +110,14 @@ class Trouble(NodeCase):
         self.assertIn("has not finished 32 cancelled calls", self.node.log())
         self.assertIn('main.py", line', self.node.log())  # where it spins
 
-    def test_a_service_that_crashed_5_times_is_not_restarted_until_its_file_changes(self):
+    def test_a_service_that_crashed_5_times_has_failed_and_is_tried_again_later(self):
         entry = self.node.wait_service("dying", lambda entry: entry["status"] == "failed")
-        self.assertRegex(entry["reason"]["message"], r"signal 6 \(SIGABRT\).*gave up after 5 attempts")
-        self.assertNotIn("retry_at", entry)
-        self.assertError(self.node.rpc("dying/pid"), 503, "unavailable")
-        self.assertEqual(self.node.log().count("starting the process of dying"), 5)
+        self.assertRegex(entry["reason"]["message"], r"signal 6 \(SIGABRT\).*retrying every 30 s")
+        self.assertIn("retry_at", entry)
+        self.assertRegex(self.node.log(), r"(?s)retrying in 1 s.*retrying in 8 s")
+        starts = self.node.log().count("starting the process of dying")
+        self.assertGreaterEqual(starts, 5)
+        until(lambda: self.node.log().count("starting the process of dying") > starts, "the next try", 60)
         replace(self.node.folders.services / "dying/main.py", dying(600)["main.py"])
         self.node.wait_call("dying/pid")
 

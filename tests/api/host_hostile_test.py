@@ -34,7 +34,7 @@ FAIL = {
     "silent": ("time.sleep(600)", "its process did not complete the handshake within 1 s"),
     "closing": ("node.close(); time.sleep(600)", "closed its connection"),
     "leaving": ("print('no luck', file=sys.stderr); sys.exit(3)", "exited with status 3; its last output: no luck"),
-    "hasty": (HASTY, "exited with status 5; .*gave up after 2 attempts"),
+    "hasty": (HASTY, "exited with status 5; .*retrying every 30 s"),
     "failing": ("send(method='failed', params={'message': 'no database'}); serve()", "no database"),
 }
 

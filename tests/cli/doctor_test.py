@@ -71,7 +71,7 @@ class Doctor(InFolders):
         self.addCleanup(node.close)
         node.wait_service("prices", lambda entry: entry["status"] == "failed")
         services = self.checks("--coord", f"{LOOP}:{node.port}")["services"]
-        self.assertEqual(services["level"], "warn")
+        self.assertEqual(services["level"], "fail")
         self.assertRegex(services["text"], r"^prices is in the state failed: compile: prices/main\.cpp:2:\d+: use of undeclared")
 
     def test_the_configured_port_is_checked_instead_of_the_default_ones(self):

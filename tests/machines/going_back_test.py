@@ -100,13 +100,13 @@ class GoingBack(UpgradeCase):
         rollback = f"rollback /var/cache/p2p-admin.deb {QUICK}"
         pid = ctl.run("systemctl show -p MainPID p2p-admin@coordinator").out
         for text in (self.upgrade(rollback + " --dry-run"), self.upgrade(rollback, code=7).partition(" | ")[2]):
-            for part in ("format 4, and 1.2.0 reads only up to", "services.retry_failed", "secrets: DB", "runbooks: trim",
+            for part in ("format 4, and 1.2.0 reads only up to", "audit.service_calls", "secrets: DB", "runbooks: trim",
                          "schedules: trim", "notifications: ops", "users: ann", "--copies: shop", "remove vars from"):
                 self.assertIn(part, text)
         self.assertEqual(ctl.run("systemctl show -p MainPID p2p-admin@coordinator").out, pid)
 
         ctl.put(f"{kept}/p2p-admin.deb", package("1.3.0"))
-        ctl.run("sed -i '/^retry_failed/d; /^service_calls/d' /etc/p2p_admin/config.toml")
+        ctl.run("sed -i '/^service_calls/d' /etc/p2p_admin/config.toml")
         self.assertIn("1.3.0 ignores --replace-unhealthy of these deployments: shop", self.upgrade(rollback))
         self.assertEqual(version_of(ctl), "1.3.0")
 

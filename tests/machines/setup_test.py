@@ -62,8 +62,8 @@ class Setup(MachinesTest):
         said = web.run(self.joining(token))
         self.assertIn("p2p_admin@web", self.answers("web"))   # at once: setup has waited
         kept = OWN_SETTINGS.replace("old:1", f"{self.ctl.address}:8001")
-        self.assertEqual(web.read(CONFIG), kept + '\n[services]\nretry_failed = true\n\n[audit]\nservice_calls = "summary"\n')
-        web.run(f"sed -i -e /^retry_failed/d -e /^service_calls/d {CONFIG}")
+        self.assertEqual(web.read(CONFIG), kept + '\n[audit]\nservice_calls = "summary"\n')
+        web.run(f"sed -i /^service_calls/d {CONFIG}")
         self.assertEqual(web.run(f"stat -c '%a %U %G' {CONFIG}").out, "640 root p2p_admin\n")
         self.assertNotIn(token[-20:], said.out + said.err + web.run("journalctl").out)
         web.run(f"grep -rsqF -D skip -e {token[-20:]} /etc /var/lib/p2p_admin /var/log /run /tmp /root", code=1)
@@ -73,7 +73,7 @@ class Setup(MachinesTest):
         web.run(self.joining(token))   # which is spent
         web.run("p2p_admin setup worker --allow-root")
         settings = web.read(CONFIG)
-        self.assertNotRegex(settings, "retry_failed|service_calls", "it is no new machine any more")
+        self.assertNotRegex(settings, "service_calls", "it is no new machine any more")
         for change in "--node-id other", f"--coord {self.ctl.address}:9", f"--coord {self.ctl.address}:9 --join-token {token}":
             self.assertIn("nothing was changed", web.run(f"p2p_admin setup worker {change}", code=None).err)
         self.assertEqual(web.read(CONFIG), settings)

@@ -176,9 +176,21 @@ class Copies(AdviceCase):
         self.check_reload_and_rollback("copy_avoided", "shunned", "method", nodes="web1,web2",
                                        meanwhile=lambda: [self.ctl.ran("call", "shunned.version") for _ in range(10)])
 
-    def test_method_failing_ends_with_a_reload_or_rollback(self):
-        self.check_reload_and_rollback("method_failing", "fails", "method",
+    def test_method_broken_ends_with_a_reload_or_rollback(self):
+        self.check_reload_and_rollback("method_broken", "fails", "method",
                                        provoke=lambda: [self.web1.ran("call", "fails.version") for _ in range(25)])
+
+    def test_method_failing_ends_with_a_reload(self):
+        self.deploy("flaky", 1, "--node", "web1")
+        for _ in range(8):
+            self.web1.run("call", "flaky.version")
+        flag = self.cause("method", "flaky")
+        for _ in range(14):
+            self.web1.ran("call", "flaky.version")
+        advice = self.see("method_failing", "flaky", shows="web1")
+        flag.unlink()
+        self.follow(advice, "service reload")
+        self.assert_fixed("flaky", 1, self.web1)
 
     def test_task_crashed_ends_with_a_reload_or_rollback(self):
         self.check_reload_and_rollback("task_crashed", "consumer", "task")

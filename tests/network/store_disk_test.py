@@ -145,7 +145,7 @@ class Coordinator(NetworkCase):
     def fill_the_database(self):
         hub, web = self.hub, self.web
         self.assertIn("32 MiB", ask(web, "fill", "large/", 140, 250_000)["message"])
-        self.assertIn("the store of notes is full: 99% of 32 MiB", status(hub))
+        self.assertRegex(status(hub), "problem: .*the store of notes is full: 99% of 32 MiB")
         ask(web, "delete_all", "large/00000")
         self.assertIn("the store of notes is nearly full", status(hub))
         ask(web, "delete_all", "large/")

@@ -4,10 +4,10 @@
 # folder with its first p2p_add_service_test, so that it needs their libraries only then.
 set(base ${p2p_admin_SOURCE_DIR}/src/core/base)
 add_library(p2ptesting SHARED cluster_harness.cpp replaced_calls.cpp service_harness.cpp simulated_loop.cpp simulated_node.cpp
-  simulated_fleet.cpp simulated_limits.cpp simulated_store.cpp
+  harness_health.cpp simulated_fleet.cpp simulated_limits.cpp simulated_store.cpp
   ${base}/json/json_write.cpp ${base}/text/text_encoding.cpp ${base}/text/toml.cpp
   ${base}/text/utf8.cpp ${base}/../model/check_warnings.cpp ${base}/../model/error_table.cpp ${base}/../model/method_path.cpp
-  ${base}/../model/var_type.cpp)
+  ${base}/../model/check_verdict.cpp ${base}/../model/var_type.cpp)
 add_library(p2p::testing ALIAS p2ptesting)
 get_directory_property(version DIRECTORY ${p2p_admin_SOURCE_DIR} DEFINITION PROJECT_VERSION)
 target_compile_definitions(p2ptesting PRIVATE "P2P_TESTING_VERSION=\"${version}\"")

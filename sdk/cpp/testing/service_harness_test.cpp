@@ -238,16 +238,26 @@ class Checked : public BaseService {
   Task<Value> health_check() override { co_return config["result"]; }
 };
 
-TEST(HarnessHealth, a_misleading_or_alternating_check_gets_a_warning) {
+TEST(HarnessHealth, a_check_is_judged_as_on_a_node) {
   ServiceHarness checked({.config = Value::object()}, service_class<Checked>);
   checked.start();
-  for (const Value& result : Array{"down", false, true, false, true, false}) {
+  EXPECT_EQ(checked.health(), "healthy");
+  checked.configure({{"result", Value{{"ok", false}}}});
+  EXPECT_EQ(checked.health(), "unhealthy");
+  checked.configure({{"result", Value{{"status", "degraded"}}}});
+  EXPECT_EQ(checked.health(), "warning");
+  EXPECT_TRUE(checked.logs().empty());
+}
+
+TEST(HarnessHealth, an_alternating_check_gets_a_warning) {
+  ServiceHarness checked({.config = Value::object()}, service_class<Checked>);
+  checked.start();
+  for (const Value& result : Array{"down", true, false, true, false}) {
     checked.configure({{"result", result}});
     EXPECT_EQ(checked.call("health_check"), result);
   }
-  ASSERT_EQ(checked.logs().size(), 2U);
-  EXPECT_THAT(checked.logs()[0].message, HasSubstr(R"("down", which counts as healthy)"));
-  EXPECT_THAT(checked.logs()[1].message, HasSubstr("alternates"));
+  ASSERT_EQ(checked.logs().size(), 1U);
+  EXPECT_THAT(checked.logs()[0].message, HasSubstr("alternates"));
 }
 
 TEST_F(Harness, a_refused_config_leaves_the_old_one) {

@@ -8,6 +8,7 @@
 #include <fmt/chrono.h>
 #include <p2p/detail/nearest.hpp>
 
+#include "model/check_verdict.hpp"
 #include "model/service_health.hpp"
 
 namespace p2p::detail {
@@ -127,10 +128,8 @@ Task<> SimulatedNode::supervise(SimulatedCall& call, Task<> body) {
 }
 
 void SimulatedNode::judge_check(const SimulatedCall& call) {
-  checks_.add(call.error != nullptr || is_failed_check(call.result));
-  std::string text(checks_.is_flapping() ? CheckHistory::flapping_text : "");
-  if (is_misleading_check(call.result)) text = misleading_check_text(call.result.to_json());
-  if (!text.empty()) warn(text);
+  checks_.add(call.error != nullptr || verdict_of_check(call.result) == CheckVerdict::unhealthy);
+  if (checks_.is_flapping()) warn(std::string(CheckHistory::flapping_text));
 }
 
 void SimulatedNode::warn(const std::string& text) {

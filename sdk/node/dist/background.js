@@ -10,6 +10,7 @@ const scope_1 = require("./scope");
 const values_1 = require("./values");
 const FAILURES_GAUGE = 'p2p_timer_failures:'; // followed by the name of the timer
 const LONG_RUN_MS = 1000; // the node hears of timers whose run has taken longer
+const STEADY_RUN_MS = 10_000; // a task that has run this long has replaced a crashed one with its name
 const MOST_CRASHES = 1000; // names of tasks; further ones share the name "other"
 class Background {
     clock;
@@ -21,7 +22,7 @@ class Background {
     #changed;
     #state = 'running';
     #ticking = new Map(); // timers in the middle of a run
-    #crashes = new Map(); // the last task of each name that has crashed
+    #crashes = new Map(); // the last one of each name
     constructor(clock, log, metrics, service) {
         this.clock = clock;
         this.log = log;
@@ -66,7 +67,8 @@ class Background {
             duration_ms: Math.round(this.clock.now() - began),
         }))
             .filter((run) => run.duration_ms > LONG_RUN_MS);
-        const lists = { running_timers: runs, crashed_tasks: [...this.#crashes.keys()].map(values_1.well_formed) };
+        const crashed = [...this.#crashes].filter(([, crash]) => this.clock.now() - crash.restarted_at < STEADY_RUN_MS);
+        const lists = { running_timers: runs, crashed_tasks: crashed.map(([name]) => (0, values_1.well_formed)(name)) };
         return Object.fromEntries(Object.entries(lists).filter(([, entries]) => entries.length > 0));
     }
     /** No timer begins a run until `resume_timers`. Resolves when those that are running have finished. */
@@ -98,9 +100,11 @@ class Background {
         void this.#watch(name, scope, done);
         return { done, cancel: () => this.#cancel(scope, 'the task was cancelled') };
     }
-    /** A task counts as crashed until one with the same name, started after the crash, has succeeded. */
+    /** A task counts as crashed until one with the same name, started after the crash, has succeeded or keeps running. */
     async #watch(name, scope, done) {
         const earlier_crash = this.#crashes.get(name);
+        if (earlier_crash)
+            earlier_crash.restarted_at = Math.min(earlier_crash.restarted_at, this.clock.now());
         try {
             await done;
             if (!scope.cancelled && this.#crashes.get(name) === earlier_crash)
@@ -108,7 +112,7 @@ class Background {
         }
         catch (error) {
             if (!scope.cancelled)
-                this.#crashes.set(this.#crashes.size < MOST_CRASHES ? name : 'other', scope);
+                this.#crashes.set(this.#crashes.size < MOST_CRASHES ? name : 'other', { restarted_at: Infinity });
             this.log.failure(`background task failed: ${name}`, error);
         }
     }

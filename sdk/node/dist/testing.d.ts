@@ -1,3 +1,4 @@
+import { type Health } from './testing_health';
 import { type Answer, type RecordedCall } from './testing_calls';
 import { type Fault, type FaultOptions } from './testing_errors';
 import { Fleet } from './testing_fleet';
@@ -86,6 +87,8 @@ export declare class ServiceHarness {
     stop(): Promise<Untyped>;
     /** Returns the result, or a stream's items. If the method sleeps, the clock moves until it returns or times out. */
     call(method: string, args?: object): Promise<Untyped>;
+    /** Runs `health_check`, and returns what a node makes of it. */
+    health(): Promise<Health>;
     /** Yields the items of a stream. Leaving the loop cancels the call. */
     stream(method: string, args?: object): AsyncGenerator<Untyped>;
     /** Runs a call until it waits, without moving the clock: for calls that overlap or are cancelled. */

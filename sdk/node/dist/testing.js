@@ -16,6 +16,7 @@ const node_path_1 = require("node:path");
 const node_url_1 = require("node:url");
 const options_1 = require("./options");
 const source_1 = require("./source");
+const testing_health_1 = require("./testing_health");
 const testing_calls_1 = require("./testing_calls");
 const testing_errors_1 = require("./testing_errors");
 const testing_fleet_1 = require("./testing_fleet");
@@ -154,6 +155,13 @@ class ServiceHarness {
         return this.#step(() => {
             const { id, result } = this.#node.call(method, args);
             return this.#node.clock.finish(id, result);
+        });
+    }
+    /** Runs `health_check`, and returns what a node makes of it. */
+    health() {
+        return this.#step(() => {
+            const { id, result } = this.#node.call('health_check', {});
+            return this.#node.clock.finish(id, result.then(testing_health_1.verdict_of_check, () => 'unhealthy'));
         });
     }
     /** Yields the items of a stream. Leaving the loop cancels the call. */

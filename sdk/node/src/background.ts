@@ -11,6 +11,7 @@ import { well_formed } from './values';
 
 const FAILURES_GAUGE = 'p2p_timer_failures:'; // followed by the name of the timer
 const LONG_RUN_MS = 1000; // the node hears of timers whose run has taken longer
+const STEADY_RUN_MS = 10_000; // a task that has run this long has replaced a crashed one with its name
 const MOST_CRASHES = 1000; // names of tasks; further ones share the name "other"
 
 export class Background {
@@ -19,7 +20,7 @@ export class Background {
   readonly #changed: Condition;
   #state: 'running' | 'held' | 'stopped' = 'running';
   readonly #ticking = new Map<Scope, { seconds: number; began: number }>(); // timers in the middle of a run
-  readonly #crashes = new Map<string, Scope>(); // the last task of each name that has crashed
+  readonly #crashes = new Map<string, { restarted_at: number }>(); // the last one of each name
 
   constructor(
     private readonly clock: Clock,
@@ -72,7 +73,8 @@ export class Background {
         duration_ms: Math.round(this.clock.now() - began),
       }))
       .filter((run) => run.duration_ms > LONG_RUN_MS);
-    const lists = { running_timers: runs, crashed_tasks: [...this.#crashes.keys()].map(well_formed) };
+    const crashed = [...this.#crashes].filter(([, crash]) => this.clock.now() - crash.restarted_at < STEADY_RUN_MS);
+    const lists = { running_timers: runs, crashed_tasks: crashed.map(([name]) => well_formed(name)) };
     return Object.fromEntries(Object.entries(lists).filter(([, entries]) => entries.length > 0));
   }
 
@@ -105,14 +107,15 @@ export class Background {
     return { done, cancel: () => this.#cancel(scope, 'the task was cancelled') };
   }
 
-  /** A task counts as crashed until one with the same name, started after the crash, has succeeded. */
+  /** A task counts as crashed until one with the same name, started after the crash, has succeeded or keeps running. */
   async #watch(name: string, scope: Scope, done: Promise<void>): Promise<void> {
     const earlier_crash = this.#crashes.get(name);
+    if (earlier_crash) earlier_crash.restarted_at = Math.min(earlier_crash.restarted_at, this.clock.now());
     try {
       await done;
       if (!scope.cancelled && this.#crashes.get(name) === earlier_crash) this.#crashes.delete(name);
     } catch (error) {
-      if (!scope.cancelled) this.#crashes.set(this.#crashes.size < MOST_CRASHES ? name : 'other', scope);
+      if (!scope.cancelled) this.#crashes.set(this.#crashes.size < MOST_CRASHES ? name : 'other', { restarted_at: Infinity });
       this.log.failure(`background task failed: ${name}`, error);
     }
   }

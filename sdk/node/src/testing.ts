@@ -13,6 +13,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { check_options } from './options';
 import { load_service } from './source';
+import { type Health, verdict_of_check } from './testing_health';
 import { type Answer, cancelled, type RecordedCall } from './testing_calls';
 import { type Fault, type FaultOptions, Faults } from './testing_errors';
 import { Fleet } from './testing_fleet';
@@ -197,6 +198,17 @@ export class ServiceHarness {
     return this.#step(() => {
       const { id, result } = this.#node.call(method, args);
       return this.#node.clock.finish(id, result);
+    });
+  }
+
+  /** Runs `health_check`, and returns what a node makes of it. */
+  health(): Promise<Health> {
+    return this.#step(() => {
+      const { id, result } = this.#node.call('health_check', {});
+      return this.#node.clock.finish(
+        id,
+        result.then(verdict_of_check, (): Health => 'unhealthy'),
+      );
     });
   }
 

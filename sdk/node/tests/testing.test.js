@@ -224,13 +224,23 @@ test('a successor finds the writes and jobs whose responses were lost', async (t
   assert.deepEqual([job.ok, kit.fleet.started.length, next.kit.elapsed, next.kit.service.seen], [true, 1, 15, ['old']]);
 });
 
-test('it warns of a health check that counts as healthy by mistake', async (t) => {
+test('it judges a health check as a node does', async (t) => {
   const { kit } = await start(t);
-  for (const health of [{ database: 'down' }, false, 'no errors', { status: 'unhealthy' }, { errors: [] }, false]) {
+  for (const [verdict, results] of Object.entries(require('../../../src/core/model/check_verdict_test.json'))) {
+    for (const health of results) {
+      await kit.configure({ health });
+      assert.equal(await kit.health(), verdict, JSON.stringify(health));
+    }
+  }
+});
+
+test('it warns of a health check that alternates', async (t) => {
+  const { kit } = await start(t);
+  for (const health of [{ database: 'down' }, 'no errors', { status: 'unhealthy' }, { errors: [] }, false]) {
     await kit.configure({ health });
     assert.deepEqual(await kit.call('health_check'), health);
   }
-  assert.match(warnings(kit).join('\n'), /^.*"down".*\n.*alternates.*$/);
+  assert.match(warnings(kit).join('\n'), /^.*alternates.*$/);
 });
 
 test('it warns once that other nodes refuse an admin method of system', async (t) => {

@@ -9,6 +9,7 @@ import asyncio
 import contextvars
 import functools
 import inspect
+import math
 import os
 from typing import Any, Callable, Coroutine, NamedTuple
 
@@ -20,6 +21,7 @@ from .threads import Threads
 Ticker = Callable[[], Any]
 FAILURES_GAUGE = "p2p_timer_failures:"  # followed by the name of the timer
 MOST_CRASHES = 1000  # names of tasks; further ones share the name "other"
+STEADY_RUN = 10.0  # seconds; a task that has run this long has replaced a crashed one with its name
 LONG_RUN = 1.0  # seconds; the node hears of timers whose run has taken longer
 
 
@@ -27,6 +29,10 @@ class TimerRun(NamedTuple):
     name: str
     interval: float
     began: float  # by the loop's clock
+
+
+class Crash:
+    restarted_at = math.inf  # when a task with the same name was started next, by the loop's clock
 
 
 class Background:
@@ -44,7 +50,7 @@ class Background:
         self._resumed = asyncio.Event()  # clear while timers are held
         self._resumed.set()
         self._running: dict[object, TimerRun] = {}  # by timer
-        self._crashes: dict[str, object] = {}  # a mark of the last one, by the name of the task
+        self._crashes: dict[str, Crash] = {}  # the last one, by the name of the task
         self._when_held: list[Callable[[], None]] = []
 
     def spawn(self, work: Coroutine[Any, Any, Any], place: str = "") -> asyncio.Task[Any]:
@@ -61,7 +67,9 @@ class Background:
         own.run(current.set, Context())
         task = own.run(asyncio.get_running_loop().create_task, work)
         self._tasks[task] = CancelRequests(task)
-        task.add_done_callback(functools.partial(self._end, name, self._crashes.get(name)))
+        if crash := self._crashes.get(name):
+            crash.restarted_at = min(crash.restarted_at, task.get_loop().time())
+        task.add_done_callback(functools.partial(self._end, name, crash))
         return task
 
     def report(self) -> dict[str, Any]:
@@ -69,7 +77,8 @@ class Background:
         now = asyncio.get_running_loop().time()
         runs = [{"name": run.name, "interval_ms": _milliseconds(run.interval), "duration_ms": _milliseconds(now - run.began)}
                 for run in self._running.values() if now - run.began > LONG_RUN]
-        lists = {"running_timers": runs, "crashed_tasks": list(self._crashes)}
+        crashed = [name for name, crash in self._crashes.items() if now - crash.restarted_at < STEADY_RUN]
+        lists = {"running_timers": runs, "crashed_tasks": crashed}
         return {name: entries for name, entries in lists.items() if entries}
 
     def hold_timers(self, done: Callable[[], None]) -> None:
@@ -133,14 +142,14 @@ class Background:
         if inspect.isgenerator(result) or inspect.isasyncgen(result):
             raise TypeError("every() cannot run a generator; pass a function that iterates over it")
 
-    def _end(self, name: str, earlier_crash: object, task: asyncio.Task[Any]) -> None:
-        """A task counts as crashed until one with the same name, started after the crash, has succeeded."""
+    def _end(self, name: str, earlier_crash: Crash | None, task: asyncio.Task[Any]) -> None:
+        """A task counts as crashed until one with the same name, started after the crash, has succeeded or keeps running."""
         if self._tasks.pop(task).is_pending and task.cancelled():
             return
         try:
             task.result()
         except BaseException as error:
-            self._crashes[name if len(self._crashes) < MOST_CRASHES else "other"] = object()
+            self._crashes[name if len(self._crashes) < MOST_CRASHES else "other"] = Crash()
             self._failed("background task failed", error)
         else:
             if self._crashes.get(name) is earlier_crash:

@@ -35,6 +35,7 @@ from .testing_cache import method_settings
 from .testing_calls import RecordedCall
 from .testing_cluster import EmittedEvent, SimulatedCluster
 from .testing_fleet import Fleet, Outcome
+from .testing_health import verdict_of_check
 from .testing_store import Store
 from .testing_loop import ServiceFailure, SimulatedLoop
 from .testing_node import LogLine, SimulatedNode, next_of
@@ -179,6 +180,16 @@ class ServiceHarness:
         """Returns the result as a caller gets it; of a stream, the list of its items. If the method sleeps, the clock moves
         until it returns or its timeout has passed."""
         return self._finish(lambda: self._node.call(method, to_send(arguments)))
+
+    def health(self) -> str:
+        """Runs `health_check`, and returns what a node makes of it: "healthy", "warning" or "unhealthy"."""
+        async def judge() -> str:
+            try:
+                return verdict_of_check(await self._node.call("health_check", {}))
+            except RpcError:
+                return "unhealthy"
+
+        return str(self._finish(judge))
 
     def stream(self, method: str, /, **arguments: Any) -> Generator[Any, None, None]:
         """Yields the items of a stream one by one. Closing the generator cancels the call."""

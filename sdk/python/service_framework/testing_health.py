@@ -1,51 +1,97 @@
-"""Health checks that count as healthy although they suggest otherwise. The rules are those of the node, in
-src/core/model/check_warnings.cpp.
-"""
+"""What the result of a health check says. The rules are those of the node, in src/core/model/check_verdict.cpp."""
 
 from __future__ import annotations
 
-import json
 import re
 from typing import Any
 
 MAX_TEXT = 300
+MAX_PART_DEPTH = 2
 NEGATIONS = {"no", "not", "0", "without"}
-GOOD_WORDS = {"ok", "healthy", "ready", "running", "available", "connected", "connection", "database"}
-BAD_WORDS = {"down", "error", "fail", "failed", "failing", "failure", "false", "unhealthy", "unavailable", "unreachable",
-             "broken", "dead", "critical", "offline", "degraded", "disconnected", "refused", "timeout", "cannot"}
-GOOD_KEYS = {"ok", "healthy", "health", "status", "success", "ready", "alive", "up", "connected"}
+GOOD_WORDS = {"ok", "healthy", "ready", "running", "serving", "available", "reachable", "responding", "connected", "connection",
+              "database"}
+BAD_WORDS = {"down", "error", "err", "fail", "failed", "failing", "failure", "fatal", "false", "unhealthy", "unavailable",
+             "unreachable", "broken", "dead", "critical", "offline", "disconnected", "refused", "timeout", "cannot"}
+STATUSES = {  # the worst first
+    "unhealthy": {"bad", "ko", "no", "nok", "notok", "notready", "outofservice", "red", "stopped"},
+    "warning": {"degraded", "warn", "warning"},
+    "healthy": {"ok", "healthy", "up", "pass", "passing", "success", "ready", "running", "serving", "alive", "good", "green",
+                "true"},
+}
+
+
+def _words(text: str) -> list[str]:
+    return re.findall("[a-z0-9]+", text[:MAX_TEXT].lower())
+
+
+def _plain_key(key: str) -> str:
+    return "".join(_words(key)).removeprefix("is")
+
+
+def _word_means_failure(previous: str, word: str, following: str) -> bool:
+    if previous in NEGATIONS:
+        return word in GOOD_WORDS
+    is_count = (word == "failed" and previous.isdigit()) or following == "0"
+    return word in BAD_WORDS and not is_count
 
 
 def _text_means_failure(text: Any) -> bool:
-    words = re.findall("[a-z0-9]+", text[:MAX_TEXT].lower()) if isinstance(text, str) else []
+    words = _words(text) if isinstance(text, str) else []
     if not words or words[0] in ("ok", "healthy"):
         return False
-    return any(word in (GOOD_WORDS if previous in NEGATIONS else BAD_WORDS) for previous, word in zip(["", *words], words))
+    return any(map(_word_means_failure, ["", *words], words, [*words[1:], ""]))
 
 
-def _member_means_failure(key: str, value: Any) -> bool:
-    if key in ("error", "errors"):
+def _verdict_of_text(text: str) -> str | None:
+    if _text_means_failure(text):
+        return "unhealthy"
+    return next((verdict for verdict, words in STATUSES.items() if "".join(_words(text)) in words), None)
+
+
+def _verdict_of_member(key: str, value: Any) -> str | None:
+    if key not in ("ok", "healthy", "health", "status", "success"):
+        return None
+    if isinstance(value, bool):
+        return "healthy" if value else "unhealthy"
+    if isinstance(value, str):
+        return _verdict_of_text(value) or ("warning" if key == "status" else None)
+    if isinstance(value, int) and (value >= 400 if key == "status" else key != "success" and value == 0):
+        return "unhealthy"
+    return None
+
+
+def _stated_verdict(result: dict[str, Any]) -> str | None:
+    stated = {_verdict_of_member(_plain_key(key), value) for key, value in result.items()}
+    return next((verdict for verdict in STATUSES if verdict in stated), None)
+
+
+def _part_means_failure(key: str, value: Any, depth: int) -> bool:
+    if key.startswith("last") or key.endswith(("level", "mode")):
+        return False
+    if depth == 0 and key in ("error", "errors"):
         return isinstance(value, (bool, str, list, dict)) and bool(value)
-    if key == "status" and type(value) is int:
-        return value >= 400
-    return key in GOOD_KEYS if value == 0 else _text_means_failure(value)
+    if value is False:
+        return key in ("ready", "alive", "up", "connected")
+    if not isinstance(value, dict):
+        return _text_means_failure(value)
+    return depth < MAX_PART_DEPTH and _verdict_of_object(value, depth + 1) == "unhealthy"
 
 
-def _has_failed(result: Any) -> bool:
-    healthy, status = (result.get("healthy"), result.get("status")) if isinstance(result, dict) else (result, result)
-    return healthy is False or (isinstance(status, str) and status.lower() == "unhealthy")
+def _verdict_of_object(result: dict[str, Any], depth: int) -> str:
+    if stated := _stated_verdict(result):
+        return stated
+    has_failed = any(_part_means_failure(_plain_key(key), value, depth) for key, value in result.items())
+    return "unhealthy" if has_failed else "healthy"
 
 
-def _is_misleading(result: Any) -> bool:
-    if _has_failed(result):
-        return False
-    if isinstance(result, list):
-        return bool(result) and result[0] is False
-    if not isinstance(result, dict):
-        return _text_means_failure(result)
-    if isinstance(result.get("status"), str) or result.get("healthy") is True or result.get("ok") is True:
-        return False
-    return any(_member_means_failure(key, value) for key, value in result.items())
+def verdict_of_check(result: Any) -> str:
+    """Returns "healthy", "warning" or "unhealthy"."""
+    if isinstance(result, str):
+        return _verdict_of_text(result) or "healthy"
+    if isinstance(result, dict):
+        return _verdict_of_object(result, 0)
+    first = result[0] if isinstance(result, list) and result else result
+    return "unhealthy" if first is False else "healthy"
 
 
 class CheckHistory:
@@ -54,10 +100,7 @@ class CheckHistory:
 
     def add(self, result: Any) -> str:
         """Returns a warning, or an empty text."""
-        self._results = self._results[-10:] + ("F" if _has_failed(result) else " ")
-        if _is_misleading(result):
-            return (f"its health check returns {json.dumps(result)}, which counts as healthy; "
-                    'return {"status": "unhealthy"} to report a failure')
+        self._results = self._results[-10:] + ("F" if verdict_of_check(result) == "unhealthy" else " ")
         if self._results.rjust(11).lstrip("F").split().count("F") >= 3:
             return "its health check alternates between passing and failing, which counts as healthy"
         return ""

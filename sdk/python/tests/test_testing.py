@@ -5,6 +5,7 @@ import dataclasses
 import datetime
 import importlib.util
 import itertools
+import json
 import pathlib
 import shutil
 import socket
@@ -363,10 +364,23 @@ class HealthWarnings(unittest.TestCase):
         self.assertEqual(sum(each.category is UserWarning for each in caught), len(service.logs))
         return [line.message for line in service.logs]
 
-    def test_a_result_that_reads_like_a_failure_gets_a_warning(self):
-        for result in "DOWN", "error: no database", "not ready", {"ok": False}, {"status": 503}, {"db": "down"}, [False, "x"]:
-            self.assertIn("counts as healthy", self.warnings_for(result)[0])
-        self.assertEqual(self.warnings_for(None, False, "unhealthy", "0 failed", {"error": None}, {"status": "down"}), [])
+    def test_a_result_is_judged_as_on_a_node(self):
+        class Checked(BaseService):
+            async def health_check(self):
+                return self.config["result"]
+
+        shared = pathlib.Path(__file__).resolve().parents[3] / "src/core/model/check_verdict_test.json"
+        examples = json.loads(shared.read_text())
+        with ServiceHarness(Checked) as service:
+            self.assertEqual(service.health(), "unhealthy", "it has raised an exception")
+            for verdict, results in examples.items():
+                for result in results:
+                    service.configure({"result": result})
+                    self.assertEqual(service.health(), verdict, result)
+
+    def test_a_service_without_a_check_is_healthy(self):
+        with ServiceHarness(type("Plain", (BaseService,), {})) as service:
+            self.assertEqual(service.health(), "healthy")
 
     def test_a_check_that_fails_every_second_time_gets_a_warning(self):
         self.assertIn("alternates", self.warnings_for(*[True, False] * 3)[0])

@@ -79,7 +79,6 @@ struct Config {
   std::chrono::milliseconds scan_interval{60'000};    ///< finds changes that inotify has missed
   std::chrono::milliseconds health_interval{10'000};  ///< 0: services are checked only during rollouts
   bool watch = true;
-  bool retry_failed = false;          ///< services are tried again even after restart.max_failures
   bool require_account = false;       ///< services that would run under the node's account are refused
   bool allow_shared_account = false;  ///< without the launcher, isolation = "account" acts like "auto"
   std::chrono::milliseconds compile_timeout{120'000};

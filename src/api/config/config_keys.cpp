@@ -225,9 +225,6 @@ constexpr std::array keys = std::to_array<ConfigKey>({
         duration<AT(health_interval)>("services.health_interval", 0s, 24h),
         "time between health checks of a service whose service.toml sets no health.interval; with 0s, "
         "such services are checked only during rollouts")),
-    reloadable(with_effect(boolean<AT(retry_failed)>("services.retry_failed"),
-                           "try a failed service again every 30 s, even after its restart.max_failures; "
-                           "`setup` turns it on for a new machine")),
     with_effect(boolean<AT(require_account)>("services.require_account"),
                 "refuse services that ask for the node's account with `isolation`"),
     with_effect(boolean<AT(allow_shared_account)>("services.allow_shared_account"),
@@ -397,6 +394,20 @@ constexpr std::array keys = std::to_array<ConfigKey>({
 
 #undef AT
 
+/// A switch of earlier releases that is now always on. It can still be read, but is listed nowhere.
+constexpr ConfigKey always_on(std::string_view name) {
+  ConfigKey key;
+  key.name = name;
+  key.kind = ConfigKind::boolean;
+  key.reload = true;
+  key.read = [](const ConfigKey&, Config&, const Value&) -> Result<void> { return {}; };
+  key.get = [](const Config&) { return Value(true); };
+  key.is_equal = [](const Config&, const Config&) { return true; };
+  key.move = [](Config&, Config&) {};
+  return key;
+}
+constexpr ConfigKey retry_failed_key = always_on("services.retry_failed");
+
 struct Reserved {
   std::string_view name, why;
 };
@@ -442,6 +453,7 @@ std::string config_env(std::string_view name) {
 std::span<const ConfigKey> config_keys() noexcept { return keys; }
 
 const ConfigKey* find_config_key(std::string_view name) noexcept {
+  if (name == retry_failed_key.name) return &retry_failed_key;
   const auto at = std::ranges::find(keys, name, &ConfigKey::name);
   return at == keys.end() ? nullptr : &*at;
 }

@@ -21,6 +21,8 @@ std::string mistake_in_change(const ConfigKey& key, const Value& given) {
            "configuration file on the machine";
   Config scratch;
   const Result<Value> value = value_of_text(key, text);
+  if (key.name == "services.retry_failed" && value && *value == Value(false))
+    return "cannot be turned off; to keep a service stopped, use `p2p_admin service disable`";
   const Result<void> read = value ? key.read(key, scratch, *value) : fail(value.error());
   return read ? std::string() : read.error().message();
 }

@@ -1,23 +1,13 @@
-// Health checks that count as healthy although they suggest otherwise (docs/guide/service-health.md). The node and the
-// C++ test kit warn about them; sdk/python/service_framework/testing_health.py has the same rules.
+// Health checks that count as healthy although they often fail (docs/guide/service-health.md). The node and the C++ test
+// kit warn about them; the test kits of Python and Node.js have the same rule.
 //
 // Pure. Threads: any.
 #pragma once
 
 #include <cstdint>
-#include <string>
 #include <string_view>
 
-#include <p2p/value.hpp>
-
 namespace p2p {
-
-/// Whether this result of health_check makes a copy unhealthy.
-[[nodiscard]] bool is_failed_check(const Value& result);
-/// Whether it counts as healthy but reads like a failure, such as "down" or {"ok": false}.
-[[nodiscard]] bool is_misleading_check(const Value& result);
-/// The warning about such a result, which is given as JSON.
-[[nodiscard]] std::string misleading_check_text(std::string_view result);
 
 /// Notices a check that often fails, but not twice in a row.
 class CheckHistory {

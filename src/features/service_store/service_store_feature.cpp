@@ -10,6 +10,7 @@
 #include "service_store/store_link.hpp"
 #include "service_store/store_marks.hpp"
 #include "service_store/store_snapshots.hpp"
+#include "service_store/store_survey.hpp"
 
 namespace p2p {
 namespace {
@@ -47,6 +48,9 @@ class ServiceStoreFeature final : public Feature {
     if (is_networked && !node_.leadership.signer().may_sign()) return {};
     if (auto loaded = databases_.load(); !loaded || !is_networked) return loaded;
     return files_.load(databases_.states());
+  }
+  [[nodiscard]] std::vector<FeatureProblem> sizes() const {
+    return store_size_warnings(backend_->summaries());
   }
   void tick() override {
     files_.tick();
@@ -130,10 +134,12 @@ class ServiceStoreFeature final : public Feature {
 }  // namespace
 
 Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods,
-                                std::unique_ptr<WorkQueue> database_work, RequestKeyHooks key_hooks) {
+                                std::unique_ptr<WorkQueue> database_work, RequestKeyHooks key_hooks,
+                                const std::function<void(StoreSizeReader)>& use_sizes) {
   auto feature =
       std::make_unique<ServiceStoreFeature>(node, methods, std::move(database_work), std::move(key_hooks));
   if (auto loaded = feature->load(); !loaded) return fail(loaded.error());
+  if (use_sizes) use_sizes(std::bind_front(&ServiceStoreFeature::sizes, feature.get()));
   return feature;
 }
 

@@ -16,9 +16,13 @@ struct RequestKeyHooks {
   std::function<void(KeyClaims&)> use_claims{};
 };
 
-/// `database_work` runs all that uses the stores' databases.
+/// Returns the stores that are full or nearly so, as this node sees them even if it is not the writer.
+using StoreSizeReader = std::function<std::vector<FeatureProblem>()>;
+
+/// `database_work` runs all that uses the stores' databases. `use_sizes` runs during the installation.
 [[nodiscard]] Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods,
                                               std::unique_ptr<WorkQueue> database_work,
-                                              RequestKeyHooks key_hooks = {});
+                                              RequestKeyHooks key_hooks = {},
+                                              const std::function<void(StoreSizeReader)>& use_sizes = {});
 
 }  // namespace p2p

@@ -183,7 +183,8 @@ Value NodeState::own_problems() const {
                      parts_.audit.writable() ? std::string() : parts_.audit.problem(),
                      parts_.live.refusal(),
                      std::move(of_features),
-                     connected_.balancer->failing_copies()}
+                     connected_.balancer->failing_copies(),
+                     parts_.health.inherited()}
       .document();
 }
 

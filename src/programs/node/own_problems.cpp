@@ -1,18 +1,33 @@
 #include "node/own_problems.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "model/value_text.hpp"
+#include "node/inherited_state.hpp"
 #include "service_layer/status/problem_rows.hpp"
 
 namespace p2p {
 namespace {
 
-/// `health`: HealthChecker::describe.
-void add_health_rows(const std::string& name, const Value& health, ProblemReport& report) {
+FeatureProblem as_warning_if_inherited(FeatureProblem problem, const std::string& folder,
+                                       const InheritedFaults* inherited) {
+  if (inherited == nullptr || problem.is_warning || !is_inherited_problem(*inherited, problem.id, folder))
+    return problem;
+  problem.is_warning = true;
+  problem.reason += "; this is only a warning, because it dates from before the upgrade";
+  return problem;
+}
+
+/// `service["health"]` is HealthChecker::describe.
+void add_health_rows(const std::string& name, const Value& service, const InheritedFaults* inherited,
+                     ProblemReport& report) {
+  const Value& health = service["health"];
   const auto add = [&](ProblemCode code, std::string_view argument) -> ProblemRow& {
-    const FeatureProblem problem = make_problem(code, {name, argument});
+    const FeatureProblem problem = as_warning_if_inherited(make_problem(code, {name, argument}),
+                                                           plain_text(service["folder"]), inherited);
     return (problem.is_warning ? report.warnings : report.problems)
         .emplace_back(ProblemRow::of_service(problem));
   };
@@ -22,11 +37,16 @@ void add_health_rows(const std::string& name, const Value& health, ProblemReport
   if (health["warning"].is_string()) add(ProblemCode::health_warning, health["warning"].as_string());
   if (health["keeps_restarting"] == Value(true)) add(ProblemCode::service_restarting, {});
   for (const auto& [member, code] : {std::pair{"failing_timers", ProblemCode::timer_failing},
-                                     {"failing_methods", ProblemCode::method_failing},
+                                     {"broken_methods", ProblemCode::method_broken},
                                      {"overdue_timers", ProblemCode::timer_overdue},
                                      {"crashed_tasks", ProblemCode::task_crashed}})
     if (const Value& names = health[member]; names.is_array())
       for (const Value& each : names.as_array()) add(code, each.as_string());
+  const Value& broken = health["broken_methods"];
+  if (const Value& failing = health["failing_methods"]; failing.is_array())
+    for (const Value& each : failing.as_array())
+      if (!broken.is_array() || std::ranges::count(broken.as_array(), each) == 0)
+        add(ProblemCode::method_failing, each.as_string());
 }
 
 void add_limit_row(const std::string& name, const Value& limits, ProblemReport& report) {
@@ -38,6 +58,13 @@ void add_limit_row(const std::string& name, const Value& limits, ProblemReport& 
   if (weak.empty()) return;
   report.warnings.push_back(ProblemRow::of_service(
       make_problem(ProblemCode::limit_without_controller, {name, fmt::format("{}", fmt::join(weak, ", "))})));
+}
+
+/// A failed service stays a problem while it is being tried again, which may take as long as the pause between its tries.
+std::optional<ProblemRow> row_of_service_state(const std::string& name, const Value& service) {
+  if (service["retrying"] != Value(true)) return ProblemRow::of_state(name, service);
+  Value failed = service;
+  return ProblemRow::of_state(name, failed.set("status", "failed"));
 }
 
 /// Not while it waits for something else, or is being reloaded while its calls wait.
@@ -68,13 +95,13 @@ Value OwnProblems::document() const {
   };
   if (!audit.empty()) add(make_problem(ProblemCode::audit_unwritable, {audit}));
   if (!config.empty()) add(make_problem(ProblemCode::config_refused, {config}));
-  for (const FeatureProblem& problem : of_features) add(problem);
+  for (const FeatureProblem& problem : of_features) add(as_warning_if_inherited(problem, {}, inherited));
   for (const std::string& problem : of_folder)
     add(make_problem(ProblemCode::services_folder_invalid, {problem}));
   std::vector<std::string>& running = report.running.emplace();
   for (const auto& [name, service] : services.as_object()) {
-    if (auto row = ProblemRow::of_state(name, service)) report.problems.push_back(*std::move(row));
-    add_health_rows(name, service["health"], report);
+    if (auto row = row_of_service_state(name, service)) report.problems.push_back(*std::move(row));
+    add_health_rows(name, service, inherited, report);
     add_limit_row(name, service["confinement"]["limits"], report);
     if (service["status"] == Value("running")) running.push_back(plain_text(service["folder"]));
     if (is_starting_unaided(service))

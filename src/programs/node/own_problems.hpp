@@ -8,6 +8,7 @@
 
 #include "cluster/load_balancer.hpp"
 #include "feature/feature.hpp"
+#include "framework/inherited_faults.hpp"
 
 namespace p2p {
 
@@ -19,6 +20,7 @@ struct OwnProblems {
   std::string config{};  ///< where the configuration that was refused is wrong; empty: none was
   std::vector<FeatureProblem> of_features{};
   std::vector<LoadBalancer::FailingCopy> failing_copies{};  ///< on any node
+  const InheritedFaults* inherited = nullptr;
 
   /// A ProblemReport.
   [[nodiscard]] Value document() const;

@@ -88,8 +88,12 @@ Result<void> P2PAdminSystem::start(InstallFeature extra) {
   p.make_call_path();
   p.make_peers();
   p.make_cache(config, *keys);
+  // NOLINTBEGIN(bugprone-unchecked-optional-access): each is made before it is used
+  p.inherited.emplace(*p.state, node_folder(p.listen.port), config.services_dir, p.log);
   p.make_services(config);
   p.make_health_checker();
+  p.health->connect_inherited(p.inherited->faults());
+  // NOLINTEND(bugprone-unchecked-optional-access)
   p.make_state();
   if (auto made = p.make_context(config); !made) return made;
   if (auto installed = p.install_access(); !installed) return installed;

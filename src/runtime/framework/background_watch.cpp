@@ -9,15 +9,22 @@ void BackgroundWatch::note_timer(const detail::Timer& timer, bool is_running, In
     runs_.erase(&timer);
 }
 
+std::uint64_t BackgroundWatch::note_start(const std::string& task, Instant now) {
+  if (crashed_.empty()) return crashes_;
+  const auto found = crashed_.find(background_name(task, 0));
+  if (found != crashed_.end() && !found->second.restarted_at) found->second.restarted_at = now;
+  return crashes_;
+}
+
 void BackgroundWatch::note_crash(const std::string& task) {
   crashed_.erase(background_name(task, 0));
-  crashed_[background_name(task, crashed_.size())] = ++crashes_;
+  crashed_[background_name(task, crashed_.size())] = {++crashes_};
 }
 
 void BackgroundWatch::note_success(const std::string& task, std::uint64_t crashes_at_start) {
   if (crashed_.empty()) return;
   const auto found = crashed_.find(background_name(task, 0));
-  if (found != crashed_.end() && found->second <= crashes_at_start) crashed_.erase(found);
+  if (found != crashed_.end() && found->second.number <= crashes_at_start) crashed_.erase(found);
 }
 
 BackgroundReport BackgroundWatch::report(Instant now) const {
@@ -26,7 +33,8 @@ BackgroundReport BackgroundWatch::report(Instant now) const {
   for (const auto& [timer, run] : runs_)
     report.running_timers.push_back({run.name, std::chrono::floor<milliseconds>(run.interval),
                                      std::chrono::floor<milliseconds>(now - run.began)});
-  for (const auto& [name, crash] : crashed_) report.crashed_tasks.insert(name);
+  for (const auto& [name, crash] : crashed_)
+    if (!crash.restarted_at || now - *crash.restarted_at < steady_run) report.crashed_tasks.insert(name);
   return report;
 }
 

@@ -67,16 +67,20 @@ struct HealthChecker::Copy final : CallReceiver {
   HealthState state;
   CheckHistory history;
   bool has_passed = false;
-  std::string last_failure, warning, remark;
+  std::string last_failure, remark;
   std::chrono::milliseconds interval{0};
   Executor::TimerId timer = 0;
   std::vector<Done> waiting;
-  std::map<std::string, FailureWindow> methods;
+  struct MethodFailures {
+    FailureWindow last_minute;
+    RecentFailures last_calls;
+  };
+  std::map<std::string, MethodFailures> methods;
   Instant next_sample{};
   std::set<std::string> overdue_timers;
 
   // Of the last check.
-  bool is_checking = false, has_timed_out = false;
+  bool is_checking = false, has_timed_out = false, is_clean = false;
   Instant started{};
   std::chrono::milliseconds timeout{0};
   CallRecord* record = nullptr;
@@ -137,6 +141,7 @@ void HealthChecker::update(Copy& copy, const ServiceSlot& slot) {
   Generation& generation = *slot.running->generation();
   sample_methods(copy, generation);
   watch_timers(copy, *slot.running);
+  watch_inherited(copy, *slot.running);
   const std::chrono::milliseconds interval = interval_of(*slot.running);
   if (copy.interval != interval && !copy.has_passed) hooks_.changed();
   if (std::exchange(copy.interval, interval) != interval || (copy.timer == 0 && !copy.is_checking))
@@ -158,7 +163,9 @@ void HealthChecker::sample_methods(Copy& copy, const Generation& generation) {
     std::uint64_t failures = 0;
     for (std::size_t outcome = 1; outcome < totals.by_outcome.size(); ++outcome)
       if (counts_against_copy(static_cast<Errc>(outcome - 1))) failures += totals.by_outcome[outcome];
-    copy.methods[method->name].add(totals.ended, failures, now);
+    Copy::MethodFailures& known = copy.methods[method->name];
+    known.last_minute.add(totals.ended, failures, now);
+    known.last_calls.add(totals.ended, failures, now);
   }
 }
 
@@ -168,6 +175,28 @@ void HealthChecker::watch_timers(Copy& copy, const LiveService& live) {
     if (!before.contains(timer))
       log_.warn("Service." + copy.service, "{}",
                 make_problem(ProblemCode::timer_overdue, {copy.service, timer}).reason);
+}
+
+void HealthChecker::watch_inherited(const Copy& copy, LiveService& live) {
+  if (inherited_ == nullptr || inherited_->empty()) return;
+  using Fault = InheritedFaults::Fault;
+  const Instant now = loop_.clock().now();
+  const std::string& version = live.instance().content_hash();
+  const auto is_broken = [now](const auto& method) { return method.second.last_calls.is_broken(now); };
+  inherited_->observe(Fault::check, copy.folder, version, !copy.is_clean, now);
+  inherited_->observe(Fault::task, copy.folder, version, !live.background().crashed_tasks.empty(), now);
+  inherited_->observe(Fault::method, copy.folder, version, std::ranges::any_of(copy.methods, is_broken), now);
+}
+
+/// A copy with a warning stays ready, and is neither restarted nor replaced. It still fails a rollout.
+CheckResult HealthChecker::with_inherited(Copy& copy, CheckResult result) const {
+  copy.is_clean = result.health == Health::healthy || result.health == Health::warning;
+  if (!result.was_tolerated || inherited_ == nullptr ||
+      !inherited_->covers(InheritedFaults::Fault::check, copy.folder))
+    return result;
+  result.health = Health::warning;
+  result.reason += "; this failure is only a warning, because it dates from before the upgrade";
+  return result;
 }
 
 /// Up to a fifth earlier, so that the copies of a service do not all ask their database at the same moment.
@@ -207,8 +236,9 @@ void HealthChecker::start(Copy& copy) {
   if (copy.record != nullptr) copy.serial = copy.record->serial;
 }
 
-void HealthChecker::finish(Copy& copy, const CheckResult& result) {
+void HealthChecker::finish(Copy& copy, const CheckResult& given) {
   if (slot_of(copy) == nullptr) return cancel(copy);
+  const CheckResult result = with_inherited(copy, given);
   note_result(copy, result);
   if (copy.interval.count() > 0 && !is_warming_up(copy.service) &&
       copy.state.add(result, loop_.clock().wall()))
@@ -220,12 +250,11 @@ void HealthChecker::finish(Copy& copy, const CheckResult& result) {
   if (slot_of(copy)->running->program() != nullptr && loop_.clock().now() - copy.started >= delay)
     delay = std::min(delay, slow_check_pause);
   schedule(copy, delay);
-  for (Done& done : std::exchange(copy.waiting, {})) done(verdict_for_rollout(result));
+  for (Done& done : std::exchange(copy.waiting, {})) done(verdict_for_rollout(given));
 }
 
 void HealthChecker::note_result(Copy& copy, const CheckResult& result) {
   if (result.health != Health::unchecked) copy.history.add(result.health == Health::unhealthy);
-  copy.warning = result.warning;
   const bool has_failed = result.health != Health::warning && !result.reason.empty();
   if (has_failed) copy.last_failure = result.reason;
   if (has_failed || std::exchange(copy.has_passed, true)) return;
@@ -324,21 +353,23 @@ Value HealthChecker::describe(std::string_view service) const {
   }
   if (copy->state.health() == Health::healthy && copy->history.is_flapping())
     health.set("warning", std::string(CheckHistory::flapping_text) + ": " + copy->last_failure);
-  else if (!copy->warning.empty())
-    health.set("warning", copy->warning);
   if (const std::vector<Instant>& crashes = slot_of(*copy)->failures;
       crashes.size() > 1 && loop_.clock().now() - crashes.back() < crash_is_recent)
     health.set("keeps_restarting", true);
-  Array timers, methods;
+  Array timers, methods, broken;
   for (const auto& [name, failures] : slot_of(*copy)->running->timer_failures())
     if (failures >= timer_failure_limit) timers.emplace_back(name);
-  for (const auto& [name, window] : copy->methods)
-    if (window.is_failing()) methods.emplace_back(name);
+  for (const auto& [name, failures] : copy->methods) {
+    const bool is_broken = failures.last_calls.is_broken(loop_.clock().now());
+    if (is_broken) broken.emplace_back(name);
+    if (is_broken || failures.last_minute.is_failing()) methods.emplace_back(name);
+  }
   const auto list = [&health](const char* member, const auto& names) {
     if (!names.empty()) health.set(member, Array(names.begin(), names.end()));
   };
   list("failing_timers", timers);
   list("failing_methods", methods);
+  list("broken_methods", broken);
   list("overdue_timers", copy->overdue_timers);
   list("crashed_tasks", slot_of(*copy)->running->background().crashed_tasks);
   return health;

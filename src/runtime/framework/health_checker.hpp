@@ -16,6 +16,7 @@
 
 #include "base/secrets/random.hpp"
 #include "framework/health_state.hpp"
+#include "framework/inherited_faults.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {
@@ -39,6 +40,11 @@ class HealthChecker {
 
   /// For services that set none; 0: they are checked only by `check`.
   void set_default_interval(std::chrono::milliseconds interval) noexcept { default_interval_ = interval; }
+  /// For a service with an inherited fault of its check, a failure that release 1.5.0 tolerated is only a warning.
+  /// `faults` outlives this object.
+  void connect_inherited(InheritedFaults& faults) noexcept { inherited_ = &faults; }
+  /// Null until it is connected.
+  [[nodiscard]] const InheritedFaults* inherited() const noexcept { return inherited_; }
   /// Call it when services have changed, and once a second.
   void update();
   /// The node is stopping: cancels the running checks, and starts no more.
@@ -64,7 +70,7 @@ class HealthChecker {
   /// Why calls should avoid the service: it is unhealthy, or has not passed yet. Otherwise empty.
   [[nodiscard]] std::string announced_reason(std::string_view service) const;
   /// {"state", "reason", "since", "warming_up", "warning", "keeps_restarting", "failing_timers", "failing_methods",
-  /// "overdue_timers", "crashed_tasks"}; null when the service is not running.
+  /// "broken_methods", "overdue_timers", "crashed_tasks"}; null when the service is not running.
   [[nodiscard]] Value describe(std::string_view service) const;
 
  private:
@@ -78,9 +84,11 @@ class HealthChecker {
   void update(Copy& copy, const ServiceSlot& slot);
   void sample_methods(Copy& copy, const Generation& generation);
   void watch_timers(Copy& copy, const LiveService& live);
+  void watch_inherited(const Copy& copy, LiveService& live);
+  [[nodiscard]] CheckResult with_inherited(Copy& copy, CheckResult result) const;
   void schedule(Copy& copy, std::chrono::milliseconds delay);
   void start(Copy& copy);
-  void finish(Copy& copy, const CheckResult& result);
+  void finish(Copy& copy, const CheckResult& given);
   void report_change(const Copy& copy);
   void cancel(Copy& copy);
 
@@ -90,6 +98,7 @@ class HealthChecker {
   Random& random_;
   Log& log_;
   const Hooks hooks_;
+  InheritedFaults* inherited_ = nullptr;
   std::chrono::milliseconds default_interval_{0};
   std::map<std::string, std::unique_ptr<Copy>, std::less<>> copies_;  // by service
   std::set<std::string> announced_;  // as unhealthy, perhaps for an earlier generation

@@ -5,9 +5,8 @@
 
 #include "base/json/json.hpp"
 #include "base/secrets/known_secrets.hpp"
-#include "base/text/lower_case.hpp"
 #include "base/text/utf8.hpp"
-#include "model/check_warnings.hpp"
+#include "model/check_verdict.hpp"
 #include "model/unexpected_error.hpp"
 
 namespace p2p {
@@ -38,6 +37,28 @@ std::string reason_in(const Value& result, std::string_view otherwise) {
   return std::string(otherwise);
 }
 
+CheckResult reported_failure(const Value& value) {
+  const Value& status = value.is_string() ? value : value["status"];
+  const bool is_plain = is_plain_check_failure(value);
+  std::string otherwise = "its health check returned ";
+  if (!is_plain)
+    otherwise += reason_line(json::dump(masked_value(value)));
+  else if (value == Value(false) || value["healthy"] == Value(false))
+    otherwise += "false";
+  else
+    return {Health::unhealthy, reason_in(value, "its health check gave no reason"),
+            reason_line(status.as_string())};
+  return {.health = Health::unhealthy, .reason = reason_in(value, otherwise), .was_tolerated = !is_plain};
+}
+
+CheckResult reported_warning(const Value& value) {
+  const Value& given = value["status"].is_string() ? value["status"] : value;
+  const std::string status =
+      reason_line(given.is_string() ? given.as_string() : json::dump(masked_value(given)));
+  const std::string reason = reason_in(value, {});
+  return {Health::warning, reason.empty() ? "its status is \"" + status + '"' : status + ": " + reason};
+}
+
 }  // namespace
 
 std::string_view health_name(Health health) noexcept {
@@ -59,20 +80,9 @@ CheckResult CheckResult::of(const Result<Value>& result) {
     return {error.code() == Errc::overloaded ? Health::unchecked : Health::unhealthy,
             reason_line(error.message().empty() ? errc_name(error.code()) : error.message())};
   }
-  const Value& value = *result;
-  if (is_misleading_check(value))
-    return {.health = Health::healthy,
-            .warning = misleading_check_text(reason_line(json::dump(masked_value(value))))};
-  if (value == Value(false) || value["healthy"] == Value(false))
-    return {Health::unhealthy, reason_in(value, "its health check returned false")};
-  const Value& given = value.is_string() ? value : value["status"];
-  if (!given.is_string()) return {Health::healthy};
-  const std::string status = reason_line(given.as_string()), word = lower_case(given.as_string());
-  if (word == "unhealthy")
-    return {Health::unhealthy, reason_in(value, "its health check gave no reason"), status};
-  if (word == "healthy" || word == "ok" || value.is_string()) return {Health::healthy};
-  const std::string reason = reason_in(value, {});
-  return {Health::warning, reason.empty() ? "its status is \"" + status + '"' : status + ": " + reason};
+  const CheckVerdict verdict = verdict_of_check(*result);
+  if (verdict == CheckVerdict::healthy) return {Health::healthy};
+  return verdict == CheckVerdict::warning ? reported_warning(*result) : reported_failure(*result);
 }
 
 bool HealthState::add(const CheckResult& result, WallTime now) {
@@ -104,6 +114,21 @@ bool FailureWindow::is_failing() const noexcept {
   if (samples_.empty()) return false;
   const std::uint64_t calls = samples_.back().calls - samples_.front().calls;
   return calls >= min_judged_calls && 2 * (samples_.back().failures - samples_.front().failures) >= calls;
+}
+
+void RecentFailures::add(std::uint64_t calls, std::uint64_t failures, Instant now) {
+  if (!samples_.empty() && samples_.back().calls == calls) return;
+  if (!samples_.empty() && samples_.back().failures != failures) failed_at_ = now;
+  samples_.push_back({calls, failures});
+  while (samples_.size() > 2 && calls - samples_[1].calls >= min_judged_calls)
+    samples_.erase(samples_.begin());
+}
+
+bool RecentFailures::is_broken(Instant now) const noexcept {
+  if (samples_.empty() || now - failed_at_ >= forget_after) return false;
+  const std::uint64_t calls = samples_.back().calls - samples_.front().calls;
+  return calls >= min_judged_calls &&
+         10 * (samples_.back().failures - samples_.front().failures) >= 9 * calls;
 }
 
 }  // namespace p2p

@@ -25,7 +25,7 @@ struct CheckResult {
   Health health = Health::unchecked;  ///< `unchecked`: it says nothing
   std::string reason{};               ///< one line
   std::string status{};               ///< as the service has returned it
-  std::string warning{};              ///< about a result that counts as healthy but reads like a failure
+  bool was_tolerated = false;         ///< a failure that release 1.5.0 did not count as one
 
   [[nodiscard]] static CheckResult of(const Result<Value>& result);
 };
@@ -63,6 +63,24 @@ class FailureWindow {
     Instant at;
   };
   std::vector<Totals> samples_;
+};
+
+/// Tells whether nearly all of a method's last calls have failed, however rarely it is called.
+class RecentFailures {
+ public:
+  /// A method that nobody calls any more does no harm.
+  static constexpr std::chrono::minutes forget_after{5};
+
+  /// The totals of the method; call it regularly.
+  void add(std::uint64_t calls, std::uint64_t failures, Instant now);
+  [[nodiscard]] bool is_broken(Instant now) const noexcept;
+
+ private:
+  struct Totals {
+    std::uint64_t calls, failures;
+  };
+  std::vector<Totals> samples_;  // the fewest that span enough calls
+  Instant failed_at_{};
 };
 
 }  // namespace p2p

@@ -16,9 +16,18 @@ TEST(CheckResult, follows_what_the_service_returns) {
   for (const char* result :
        {"null", "true", "0", "[]", "{}", R"("fine")", R"({"status":"ok"})", R"({"status":200})"})
     EXPECT_EQ(judged(result), Health::healthy) << result;
-  EXPECT_EQ(judged(R"({"status":"running"})"), Health::warning);
+  EXPECT_EQ(judged(R"({"status":"degraded"})"), Health::warning);
   EXPECT_EQ(CheckResult::of(fail(Errc::method_failed, "")).reason, "method_failed");
   EXPECT_EQ(CheckResult::of(fail(Errc::overloaded, "busy")).health, Health::unchecked);
+}
+
+TEST(CheckResult, a_failure_without_a_reason_shows_the_result) {
+  const CheckResult bare = CheckResult::of(Value{{"ok", false}});
+  EXPECT_EQ(bare.health, Health::unhealthy);
+  EXPECT_EQ(bare.reason, R"(its health check returned {"ok":false})");
+  EXPECT_TRUE(bare.was_tolerated);
+  EXPECT_EQ(CheckResult::of(Value{{"status", "down"}, {"error", "no database"}}).reason, "no database");
+  EXPECT_FALSE(CheckResult::of(Value(false)).was_tolerated);
 }
 
 TEST(CheckResult, has_a_reason_of_one_bounded_line) {
@@ -61,6 +70,21 @@ TEST(FailureWindow, needs_half_of_twenty_calls_within_a_minute) {
   EXPECT_TRUE(window.is_failing());
   window.add(120, 10, at(65));
   EXPECT_FALSE(window.is_failing());
+}
+
+TEST(RecentFailures, finds_a_rarely_called_method_and_ends_with_successes_or_silence) {
+  RecentFailures recent;
+  const auto at = [](std::uint64_t minute) { return Instant(std::chrono::minutes(minute)); };
+  recent.add(0, 0, at(0));
+  for (std::uint64_t failures = 0; failures <= 30; ++failures) {
+    recent.add(1000 + failures, failures, at(failures));
+    EXPECT_EQ(recent.is_broken(at(failures)), failures >= 20) << failures;
+  }
+  EXPECT_FALSE(recent.is_broken(at(35)));
+  recent.add(1032, 30, at(31));
+  EXPECT_TRUE(recent.is_broken(at(31)));
+  recent.add(1033, 30, at(31));
+  EXPECT_FALSE(recent.is_broken(at(31)));
 }
 
 }  // namespace

@@ -23,6 +23,11 @@ std::string with_remark(const ServiceSlot& slot, std::string text, std::string_v
   return text.insert(slot.is_program ? std::min(text.find('\n'), text.size()) : text.size(), remark);
 }
 
+std::string slow_retry_text(const ServiceSlot& slot, std::string failure) {
+  return with_remark(slot, std::move(failure),
+                     fmt::format("; retrying every {} s", slow_retry_pause.count()));
+}
+
 }  // namespace
 
 void ServiceFailures::reject(ServiceSlot& at, FailureReason reason) {
@@ -36,12 +41,8 @@ void ServiceFailures::reject(ServiceSlot& at, FailureReason reason) {
   // A halted version is about to be started again, and each retry would stop it once more.
   const bool is_transient = !is_halted && names_transient_error(reason.message);
   if (is_transient) reason.message += "; retrying until the error clears";
-  const bool is_final = at.has_given_up && !is_transient && !at.is_occupied();
-  if (is_final) {
-    at.final_failure = reason.message;
-    reason.message = final_failure_text(at);
-  }
-  const bool is_retried_slowly = is_final && is_always_retried(at);
+  const bool is_retried_slowly = at.has_given_up && !is_transient && !at.is_occupied();
+  if (is_retried_slowly) reason.message = slow_retry_text(at, std::move(reason.message));
   const std::optional<FailureReason>& last = at.running != nullptr ? at.update_reason : at.reason;
   const bool is_repeated = (is_transient || is_retried_slowly) && last && last->message == reason.message;
   if (!is_repeated) log_rejection(at, reason);
@@ -125,54 +126,17 @@ bool ServiceFailures::restarts_at_once(const ServiceSlot& at) const {
 void ServiceFailures::give_up(ServiceSlot& at, std::string message) {
   at.failures.clear();
   at.has_given_up = true;
-  at.final_failure = std::move(message);
-  update_slow_retry(at);
+  if (at.status != ServiceStatus::failed || !at.reason) return;
+  at.reason->message = slow_retry_text(at, std::move(message));
+  schedule_retry(at, slow_retry_pause);
+  publisher_.publish(at, ServiceStatus::failed);
+  publisher_.notify_changed(at);
 }
 
 void ServiceFailures::forget_rejection(const std::string& folder) {
   ServiceSlot* const found = slots_.of_folder(folder);
   if (found != nullptr && std::exchange(found->update_reason, std::nullopt))
     publisher_.notify_changed(*found);
-}
-
-void ServiceFailures::set_always_retried(const std::string& folder, bool is_so) {
-  if (is_so)
-    always_retried_.insert(folder);
-  else
-    always_retried_.erase(folder);
-  if (ServiceSlot* const found = slots_.of_folder(folder); found != nullptr) update_slow_retry(*found);
-}
-
-void ServiceFailures::set_all_retried(bool is_so) {
-  are_all_retried_ = is_so;
-  for (const auto& [folder, slot] : slots_) update_slow_retry(*slot);
-}
-
-bool ServiceFailures::is_always_retried(const ServiceSlot& at) const {
-  return are_all_retried_ || at.is_program || always_retried_.contains(at.folder) ||
-         at.restart_policy.if_unhealthy_for.count() > 0;
-}
-
-std::string ServiceFailures::final_failure_text(const ServiceSlot& at) const {
-  if (is_always_retried(at))
-    return with_remark(at, at.final_failure, fmt::format("; retrying every {} s", slow_retry_pause.count()));
-  if (at.failures.empty()) return at.final_failure;
-  return fmt::format(
-      "{}; gave up after {} attempts: fix the service, then reload it; the node's setting "
-      "services.retry_failed keeps trying",
-      at.final_failure, at.restart_policy.max_failures);
-}
-
-/// Starts or ends the slow retries of a service that has failed already, if the setting for them has changed.
-void ServiceFailures::update_slow_retry(ServiceSlot& at) {
-  if (!at.has_given_up || at.status != ServiceStatus::failed || !at.reason) return;
-  std::string text = final_failure_text(at);
-  if (text == at.reason->message) return;
-  at.reason->message = std::move(text);
-  cancel_retry(at);
-  if (is_always_retried(at)) schedule_retry(at, slow_retry_pause);
-  publisher_.publish(at, ServiceStatus::failed);
-  publisher_.notify_changed(at);
 }
 
 /// Replaces the slot's earlier retry, if it has one.

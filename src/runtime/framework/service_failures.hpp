@@ -1,6 +1,7 @@
 // ServiceFailures: records why a version did not start or has crashed, and decides whether and when to retry.
 //
-// It keeps the settings for retries, and each slot's retry timer. ServiceRegistry makes the attempt.
+// It keeps each slot's retry timer. ServiceRegistry makes the attempt. After restart.max_failures a service is `failed`, but
+// is still tried every 30 s.
 //
 // Threads: the main loop.
 #pragma once
@@ -8,7 +9,6 @@
 #include <chrono>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -31,7 +31,7 @@ class ServiceFailures {
 
   /// A new version cannot run. The previous one continues if there is one; otherwise the service has failed.
   void reject(ServiceSlot& at, FailureReason reason);
-  /// The start has failed, or the service has crashed: schedules a restart, unless it has failed too often.
+  /// The start has failed, or the service has crashed: schedules a restart.
   void schedule_restart(ServiceSlot& at, FailureReason reason);
   /// Treats a failed service as if it had used up its quick retries.
   void give_up(ServiceSlot& at, std::string message);
@@ -39,20 +39,11 @@ class ServiceFailures {
   /// Stops reporting a rejected start as a failed update, because it was only a restart of the same version.
   void forget_rejection(const std::string& folder);
 
-  /// After restart.max_failures the service of this folder is `failed`, but is still tried every 30 s. The folder need
-  /// not exist yet, and its service may have failed already.
-  void set_always_retried(const std::string& folder, bool is_so);
-  /// The same for all services.
-  void set_all_retried(bool is_so);
-
  private:
   void log_rejection(const ServiceSlot& at, const FailureReason& reason);
   void mark_failed(ServiceSlot& at, FailureReason reason, bool is_transient);
   void count_failure(ServiceSlot& at);
   [[nodiscard]] bool restarts_at_once(const ServiceSlot& at) const;
-  [[nodiscard]] bool is_always_retried(const ServiceSlot& at) const;
-  [[nodiscard]] std::string final_failure_text(const ServiceSlot& at) const;
-  void update_slow_retry(ServiceSlot& at);
   void schedule_retry(ServiceSlot& at, std::chrono::milliseconds pause);
 
   const SlotTable& slots_;
@@ -61,8 +52,6 @@ class ServiceFailures {
   Log& log_;
   const bool& is_stopping_;
   std::function<void(ServiceSlot&)> retry_;
-  std::set<std::string> always_retried_;  // folders
-  bool are_all_retried_ = false;
 };
 
 }  // namespace p2p

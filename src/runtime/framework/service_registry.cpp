@@ -257,15 +257,17 @@ void ServiceRegistry::stop_next() {
 bool ServiceRegistry::is_settled() const {
   return std::none_of(slots_.begin(), slots_.end(), [](const auto& entry) {
     const Slot& at = *entry.second;
-    if (at.program_start && at.program_start->limit.is_extended) return false;
+    if (at.is_tried_again() || (at.program_start && at.program_start->limit.is_extended)) return false;
     return at.running == nullptr && at.status == ServiceStatus::starting && !at.has_waited_long &&
            at.held_generation == nullptr && at.step != manual_start_step && at.lease == Slot::Lease::none;
   });
 }
 
+/// A failed service counts as failed during its next try too, or each try would reset the timer of an alert.
 std::size_t ServiceRegistry::count(ServiceStatus status) const {
-  return static_cast<std::size_t>(std::count_if(
-      slots_.begin(), slots_.end(), [&](const auto& entry) { return entry.second->status == status; }));
+  return static_cast<std::size_t>(std::count_if(slots_.begin(), slots_.end(), [&](const auto& entry) {
+    return (entry.second->is_tried_again() ? ServiceStatus::failed : entry.second->status) == status;
+  }));
 }
 
 std::vector<std::string> ServiceRegistry::names() const {

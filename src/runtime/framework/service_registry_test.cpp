@@ -170,17 +170,13 @@ TEST_F(ServiceRegistryTest, a_start_that_throws_is_tried_again_after_1_2_4_and_8
   }
   node.offer("a", "a1", broken());
   EXPECT_EQ(node.status("a"), "failed");
-  EXPECT_TRUE(
-      node.reason("a").ends_with("gave up after 5 attempts: fix the service, then reload it; the node's "
-                                 "setting services.retry_failed keeps trying"));
-  node.executor.advance(600s);
+  node.executor.advance(30s - 1ms);
   EXPECT_EQ(node.retries.size(), 4u);
   EXPECT_EQ(node.count("cleanup a1"), 0);
   EXPECT_EQ(node.count("destroy a1"), 5);
 }
 
-TEST_F(ServiceRegistryTest, a_service_that_is_always_retried_is_failed_between_its_tries) {
-  node.services.failures().set_always_retried("a", true);
+TEST_F(ServiceRegistryTest, a_failed_service_is_always_tried_again) {
   for (std::size_t tries = 1; tries < 30; ++tries) {
     node.offer("a", "a1", broken());
     EXPECT_EQ(node.status("a"), tries < 5 ? "error" : "failed");
@@ -192,20 +188,13 @@ TEST_F(ServiceRegistryTest, a_service_that_is_always_retried_is_failed_between_i
   EXPECT_EQ(node.status("a"), "running");
 }
 
-TEST_F(ServiceRegistryTest, retries_can_begin_and_end_after_a_crash_or_a_process_that_never_started) {
+TEST_F(ServiceRegistryTest, a_crash_and_a_process_that_never_started_are_retried_but_a_typo_is_not) {
   ServiceSettings once;
   once.restart.max_failures = 1;
   node.offer("a", "a1", once).broken("was killed");
   node.services.report_start_failure("b", {"load", "no database", {}, 0, 0, {}});
   node.services.report_failure("c", {"compile", "a typo", {}, 0, 0, {}});
-  node.services.failures().set_always_retried("a", true);
-  node.services.failures().set_always_retried("a", false);
-  node.executor.advance(100s);
-  EXPECT_TRUE(node.retries.empty());
-  for (int second = 0; second < 31; ++second) {
-    node.services.failures().set_all_retried(true);
-    node.executor.advance(1s);
-  }
+  node.executor.advance(31s);
   EXPECT_EQ(node.retries, (Events{"a", "b"}));
 }
 

@@ -138,17 +138,17 @@ void ServiceRuntime::begin_task(const std::string& name, Task<> task) {
   const auto place = std::prev(tasks_.end());
   // Started from the top of the loop, so that `spawn` returns before the task's first line runs.
   executor_.post([this, place, body = std::move(task)]() mutable {
-    (*place)->start(
-        std::move(body), [this, place, crashes = background_.crashes()](const std::exception_ptr& error) {
-          if (!error) {
-            background_.note_success((*place)->name(), crashes);
-          } else if (!stopping_) {
-            dependencies_.log.error(logger_, "task {} failed: {}", (*place)->name(), exception_text(error));
-            background_.note_crash((*place)->name());
-          }
-          tasks_.erase(place);
-          if (stopping_ && tasks_.empty() && on_tasks_ended_) executor_.post(std::move(on_tasks_ended_));
-        });
+    const std::uint64_t crashes = background_.note_start((*place)->name(), executor_.clock().now());
+    (*place)->start(std::move(body), [this, place, crashes](const std::exception_ptr& error) {
+      if (!error) {
+        background_.note_success((*place)->name(), crashes);
+      } else if (!stopping_) {
+        dependencies_.log.error(logger_, "task {} failed: {}", (*place)->name(), exception_text(error));
+        background_.note_crash((*place)->name());
+      }
+      tasks_.erase(place);
+      if (stopping_ && tasks_.empty() && on_tasks_ended_) executor_.post(std::move(on_tasks_ended_));
+    });
     if (stopping_)
       for (const auto& running : tasks_) running->stop(Stop::cancelled);
   });

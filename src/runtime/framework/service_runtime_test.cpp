@@ -110,13 +110,25 @@ TEST_F(ServiceRuntimeTest, a_timer_is_overdue_from_a_minute_into_its_run_until_t
 
 TEST(BackgroundWatch, only_the_success_of_a_later_task_clears_a_crash) {
   BackgroundWatch watch;
-  const std::uint64_t before = watch.crashes();
+  const std::uint64_t before = watch.note_start("work", {});
   watch.note_crash("work");
   watch.note_success("work", before);
-  watch.note_success("rest", watch.crashes());
+  watch.note_success("rest", watch.note_start("rest", {}));
   EXPECT_EQ(watch.report({}).crashed_tasks, std::set<std::string>{"work"});
-  watch.note_success("work", watch.crashes());
+  watch.note_success("work", watch.note_start("work", {}));
   EXPECT_TRUE(watch.report({}).crashed_tasks.empty());
+}
+
+TEST(BackgroundWatch, a_task_that_was_started_again_and_keeps_running_has_not_crashed) {
+  BackgroundWatch watch;
+  const Instant later = Instant() + BackgroundWatch::steady_run;
+  watch.note_crash("work");
+  EXPECT_FALSE(watch.report(later).crashed_tasks.empty());
+  (void)watch.note_start("work", {});
+  EXPECT_FALSE(watch.report({}).crashed_tasks.empty());
+  EXPECT_TRUE(watch.report(later).crashed_tasks.empty());
+  watch.note_crash("work");
+  EXPECT_FALSE(watch.report(later).crashed_tasks.empty());
 }
 
 TEST(BackgroundReport, a_hosts_report_is_bounded_and_may_be_anything) {

@@ -132,6 +132,7 @@ Value ServiceSlot::describe(std::string_view node_id) const {
   if (!loaded_at.empty()) entry.set("loaded_at", loaded_at);
   if (status == ServiceStatus::error || (status == ServiceStatus::failed && retry != 0))
     entry.set("retry_at", rfc3339(retry_at));
+  if (is_tried_again()) entry.set("retrying", true);
   entry.set("reason", reason ? for_viewers(*reason).to_value() : Value());
   if (!problem.empty()) entry.set("problem", problem);
   if (Value events = subscriptions_of(this); events.size() > 0) entry.set("events", std::move(events));

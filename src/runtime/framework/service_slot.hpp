@@ -118,7 +118,6 @@ struct ServiceSlot {
   std::size_t transient_failures = 0;  ///< in a row, for causes that pass by themselves (transient_error.hpp)
   /// It has used up its quick retries, or its process never started. Stays set during later tries, until one succeeds.
   bool has_given_up = false;
-  std::string final_failure;  ///< with `has_given_up`: the message of `reason`, without what happens next
   Executor::TimerId retry = 0;
   WallTime retry_at{};
   bool is_retry = false;  ///< the next version offered is the retry that was requested
@@ -193,6 +192,10 @@ struct ServiceSlot {
   /// more time for that. This can take hours, so a change does not wait for it.
   [[nodiscard]] bool is_recovering() const noexcept {
     return running == nullptr && program_start && program_start->limit.has_run;
+  }
+  /// Whether it has failed, and is starting only because it is being tried again.
+  [[nodiscard]] bool is_tried_again() const noexcept {
+    return status == ServiceStatus::starting && has_given_up && reason.has_value();
   }
   /// Whether it is recovering, or is starting a program that declares a warm-up, which can take as long.
   [[nodiscard]] bool has_long_start() const {

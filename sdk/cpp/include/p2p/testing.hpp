@@ -112,6 +112,9 @@ class P2P_API ServiceHarness {
   /// Like `begin`, for a stream: `while (auto item = lines.next()) ...`
   [[nodiscard]] RunningCall stream(std::string_view method, Value arguments = {});
 
+  /// Runs health_check, and returns what a node makes of it: "healthy", "warning" or "unhealthy".
+  [[nodiscard]] std::string health();
+
   /// Moves the clock, and runs all timers and sleeps that become due, in order.
   void advance(Duration time);
   /// Replaces `config` and runs config_changed(). If that throws, so does this, and the old settings stay.

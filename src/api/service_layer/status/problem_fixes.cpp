@@ -17,6 +17,8 @@ namespace {
 using ProblemFixes = std::vector<ProblemFix>;
 using FixedNodes = std::set<std::string>;
 
+constexpr std::string_view deploy_fix_command = "p2p_admin deploy FOLDER";
+
 /// A service's member of DeploymentReader::outlines.
 struct DeploymentOutline {
   bool exists = false, is_rolling = false, has_stopped = false, can_roll_back = false, has_copies = false;
@@ -70,27 +72,32 @@ void append_fixes(ProblemFixes& all, const ProblemFixes& more) {
 ProblemFix deploy_fix(const std::string& service, const DeploymentOutline& deployment,
                       const std::string& options, std::string when) {
   if (deployment.is_rolling) return {"p2p_admin deploy watch " + service, "to wait for its rollout"};
-  std::string command = "p2p_admin deploy FOLDER ";
-  if (deployment.exists) command += "--name " + service + ' ';
-  if (!deployment.file.empty()) command += "--file " + deployment.file + ' ';
-  return {command + options, std::move(when)};
+  std::string command(deploy_fix_command);
+  if (deployment.exists) command += " --name " + service;
+  if (!deployment.file.empty()) command += " --file " + deployment.file;
+  if (!options.empty()) command += ' ' + options;
+  return {std::move(command), std::move(when)};
 }
 
-/// While a rollback is unfinished, the plain command would undo it.
+/// Whether it deploys the service to all the machines that it is on.
+bool deploys_to_all_copies(const ProblemFix& fix) {
+  if (!fix.command.starts_with(deploy_fix_command)) return false;
+  return fix.command.ends_with(" --replace") ||
+         (!fix.command.contains(" --node ") && !fix.command.contains(" --copies "));
+}
+
 ProblemFix rollback_fix(const std::string& service, const DeploymentOutline& deployment, std::string when) {
   if (deployment.is_rollback && deployment.is_rolling)
     return {"p2p_admin deploy watch " + service, "to wait for its rollback"};
-  if (deployment.is_rollback && deployment.has_stopped) when = "to undo the rollback that has stopped";
   return {"p2p_admin deploy rollback " + service, std::move(when)};
 }
 
-/// Without a selection, `deploy` would install the service on all machines, and --same-nodes would spread a canary.
+/// A plain `deploy` would spread a canary.
 ProblemFix redeploy_fix(const Problem& problem, const DeploymentOutline& deployment, std::string when) {
   const auto is_canary = [&](const std::string& id) { return deployment.canaries.contains(id); };
   const bool is_of_canaries = problem.id.scope.machine && std::ranges::all_of(problem.nodes, is_canary);
   return deploy_fix(problem.id.scope.service, deployment,
-                    is_of_canaries ? "--canary " + node_option(problem.nodes) : "--same-nodes",
-                    std::move(when));
+                    is_of_canaries ? "--canary " + node_option(problem.nodes) : "", std::move(when));
 }
 
 /// Copies that run may be the only ones that serve, so a command that interrupts them names only the first.
@@ -160,7 +167,7 @@ ProblemFixes fixes_of_copies(const Problem& problem, const DeploymentOutline& de
                         : first_copy_fix(problem, {"reload"}, when));
   }
   if (!lists_action(problem, "rollback") || !deployment.is_on_one_of(problem.nodes)) return fixes;
-  fixes.push_back(deployment.can_roll_back
+  fixes.push_back(deployment.can_roll_back || (deployment.is_rollback && deployment.is_rolling)
                       ? rollback_fix(service, deployment, "if its last deployment is the cause")
                       : redeploy_fix(problem, deployment, "with corrected files, if they are the cause"));
   return fixes;
@@ -175,7 +182,7 @@ ProblemFixes fixes_of_versions(const ProblemRow& row, const DeploymentOutline& d
       has_manual_copies
           ? deploy_fix(row.service, deployment, node_option(nodes) + " --replace",
                        "to run one version on exactly these machines")
-          : deploy_fix(row.service, deployment, "--same-nodes", "to run one version on all of its machines")};
+          : deploy_fix(row.service, deployment, "", "to run one version on all of its machines")};
   const bool is_partial = deployment.is_rolling || deployment.has_stopped || !deployment.canaries.empty();
   if (is_partial && deployment.can_roll_back)
     append_fixes(fixes, {rollback_fix(row.service, deployment, "to return to the earlier version")});
@@ -247,7 +254,7 @@ class FixFinder {
     if (disabled.empty()) return fixes;
     // A deployment fails on a disabled copy. It follows even if enabling fails, since its files may remove `enabled = false`.
     for (ProblemFix& fix : fixes)
-      if (fix.command.ends_with(" --same-nodes") || fix.command.ends_with(" --replace"))
+      if (deploys_to_all_copies(fix))
         fix.command =
             fmt::format("p2p_admin service enable {} {}; {}", service, node_option(disabled), fix.command);
     return fixes;
@@ -367,12 +374,12 @@ class FixFinder {
     if (std::ranges::count(list_.starting, service) > 0) return fixes;
     // So would any of the following for a stateful copy, whose machine may only be suspected so far.
     if (deployment.is_stateful) return fixes;
-    fixes.push_back(deploy_fix(service, deployment, "--node NODES",
-                               "to select other machines, if you cannot start or add matching ones"));
+    fixes.push_back(deploy_fix(
+        service, deployment, deployment.exists ? "--node NODES --accept removal:" + service : "--node NODES",
+        "to select other machines, if you cannot start or add matching ones"));
     if (deployment.is_rolling) return fixes;
-    fixes.push_back(is_shortfall
-                        ? deploy_fix(service, deployment, "--same-nodes --copies N", "to keep fewer copies")
-                        : ProblemFix{"p2p_admin deploy rm " + service, "if you no longer need it"});
+    fixes.push_back(is_shortfall ? deploy_fix(service, deployment, "--copies N", "to keep fewer copies")
+                                 : ProblemFix{"p2p_admin deploy rm " + service, "if you no longer need it"});
     return fixes;
   }
 

@@ -7,6 +7,7 @@
 #include "service_layer/api_context.hpp"
 #include "service_layer/lists/read_nodes.hpp"
 #include "service_layer/status/cluster_problems.hpp"
+#include "service_layer/status/planned_work.hpp"
 #include "service_layer/status/problem_advice.hpp"
 #include "service_layer/status/problem_fixes.hpp"
 #include "service_layer/status/problem_list.hpp"
@@ -47,6 +48,7 @@ void read_problems(NodeView& node, const Clock& clock, BroadcastOrigin origin, c
     const Value status = node.problem_context();
     if (is_whole) problems->expect_running(status["expected"], status["nodes"]);
     ProblemList list = problems->take(status["nodes"]);
+    drop_planned_work(list, status["deployments"]);
     list.nodes = std::move(accounts);
     list.summary = problem_summary(status, list, clock.wall());
     add_problem_advice(list, status["mutes"]);

@@ -116,6 +116,7 @@ void ConfigReader::check_unknown_variables(const Environment& environment) {
     const auto line = key.find('_');
     if (line == key.npos || !is_config_section(std::string_view(key).substr(0, line))) continue;
     key[line] = '.';
+    if (key == "services.retry_failed") continue;  // it is always on
     if (!reserved_config_key(key).empty())
       add_error(name, unknown_config_key(key));
     else if (const std::string close = nearest_config_key(key); !close.empty())

@@ -38,6 +38,7 @@
 #include "net/loop/blocking_pool.hpp"
 #include "net/loop/loop.hpp"
 #include "node/impl/feature_wiring.hpp"
+#include "node/inherited_state.hpp"
 #include "node/loop_pulse.hpp"
 #include "node/node_cluster.hpp"
 #include "node/node_counters.hpp"
@@ -151,6 +152,7 @@ struct P2PAdminSystem::Parts {
   std::optional<InvalidationSender> invalidation_sender;
   std::optional<ServiceDependencies> dependencies;
   std::optional<LeftoverProcesses> leftovers;
+  std::optional<InheritedState> inherited;
   std::optional<ServiceRegistry> services;
   std::optional<HealthChecker> health;
   std::optional<ServicesFolder> folder;

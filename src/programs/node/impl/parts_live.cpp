@@ -39,7 +39,6 @@ void P2PAdminSystem::Parts::apply(const Config& config) {
   apply_limits(limits, server, *rpc, *runner, *layer);
   for (const auto& side : sides) side->set_limits(limits);
   health->set_default_interval(config.health_interval);
-  services->failures().set_all_retried(config.retry_failed);
   request_rates.set_limit(config.rate_per_user);
   watchdog->set_drain_timeout(config.drain_timeout);
   audit_log->set_limits({.age = config.audit_max_age, .bytes = config.audit_max_size});
@@ -240,6 +239,7 @@ void P2PAdminSystem::Parts::tick() {
   log.tick();
   node->tick();
   health->update();
+  inherited->tick(clock.now());
   live.tick();
   for (const auto& feature : features) feature->tick();
   update_deployed_names();

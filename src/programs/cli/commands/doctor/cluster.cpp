@@ -10,6 +10,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/quorum_text.hpp"
+#include "model/value_text.hpp"
 #include "service_layer/status/problem_list.hpp"
 
 namespace p2p {
@@ -58,6 +59,15 @@ void report_finding(const Finding& finding, const Array& rows, std::size_t max_n
                 is_off ? hint_for_off_node(nodes[i], rows) : "p2p_admin nodes " + nodes[i]);
 }
 
+/// `doctor` judges one machine. The problems of the others are for `status --check`.
+bool is_of_own_service(const Problem& problem, const Value& nodes) {
+  if (problem.is_warning() || !problem.id.scope.machine || problem.id.scope.service.empty()) return false;
+  return std::ranges::any_of(nodes.as_array(), [&](const Value& row) {
+    return row["self"] == Value(true) &&
+           std::ranges::count(problem.nodes, string_or_empty(row["node_id"])) > 0;
+  });
+}
+
 /// The node's list of problems, without those that other checks report in more detail.
 void check_problems(P2PClient& node, const Value& nodes, WallTime now, std::size_t max_names,
                     DoctorReport& report) {
@@ -70,9 +80,12 @@ void check_problems(P2PClient& node, const Value& nodes, WallTime now, std::size
     const bool is_about_members = problem.id.is(ProblemCode::node_missing) ||
                                   problem.id.is(ProblemCode::node_degraded) || problem.id.kind == "contact" ||
                                   problem.id.is(ProblemCode::releases_differ);
-    if (!is_about_members && !is_in_own_documents(problem, nodes))
-      report.warn("cluster", std::move(problem.what), std::move(problem.hint),
-                  problem.id.is(ProblemCode::unclassified) ? "" : problem.id.code);
+    if (is_about_members || is_in_own_documents(problem, nodes)) continue;
+    std::string code = problem.id.is(ProblemCode::unclassified) ? "" : problem.id.code;
+    if (is_of_own_service(problem, nodes))
+      report.fail("cluster", std::move(problem.what), std::move(problem.hint), std::move(code));
+    else
+      report.warn("cluster", std::move(problem.what), std::move(problem.hint), std::move(code));
   }
 }
 

@@ -120,22 +120,23 @@ void report_services(const Value& services, DoctorReport& report) {
   for (const Member& service : services["services"].as_object()) {
     const std::string status = string_or_empty(service.second["status"]);
     const Value* update = service.second.find("update");  // a newer version of its files could not be loaded
+    if (update != nullptr && (*update)["reason"].is_null()) update = nullptr;  // it only waits for a reload
     const Value& reason = update != nullptr ? (*update)["reason"] : service.second["reason"];
     if (status == "running" && update == nullptr) ++running;
     if (service.second["waits_long"] == Value(true)) {
       ++problems;
-      report.warn(name, service.first + ' ' + long_wait_text(string_or_empty(service.second["step"]), names),
+      report.fail(name, service.first + ' ' + long_wait_text(string_or_empty(service.second["step"]), names),
                   "p2p_admin services " + service.first);
       continue;
     }
     if (const Value& problem = service.second["problem"]; status == "running" && !problem.is_null()) {
       ++problems;
-      report.warn(name, service.first + ": " + text_of_reason(problem),
+      report.fail(name, service.first + ": " + text_of_reason(problem),
                   "p2p_admin services " + service.first);
     }
     if (status != "failed" && status != "error" && update == nullptr) continue;
     ++problems;
-    report.warn(name,
+    report.fail(name,
                 service.first +
                     (update == nullptr ? " is in the state " + status
                                        : " runs its old version because the new one fails") +

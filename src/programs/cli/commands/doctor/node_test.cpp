@@ -90,10 +90,10 @@ TEST_F(DoctorTest, a_service_that_does_not_match_its_folder_is_a_warning_with_th
       report);
   const std::string text = output();
   EXPECT_TRUE(
-      text.starts_with("warn services: b is in the state failed: compile: b/main.cpp:3: expected ; -> fix "
+      text.starts_with("FAIL services: b is in the state failed: compile: b/main.cpp:3: expected ; -> fix "
                        "the service's files"))
       << text;
-  EXPECT_NE(text.find("warn services: c runs its old version because the new one fails: folder: may be "
+  EXPECT_NE(text.find("FAIL services: c runs its old version because the new one fails: folder: may be "
                       "written by others -> "),
             text.npos);
   EXPECT_EQ(report.lines().size(), 2U);
@@ -107,9 +107,9 @@ TEST_F(DoctorTest, a_service_waiting_long_for_a_dependency_reports_whether_that_
       report);
   EXPECT_EQ(
       output(),
-      "warn services: a has waited for shopp for over 30 s, which does not exist; did you mean "
+      "FAIL services: a has waited for shopp for over 30 s, which does not exist; did you mean "
       "shop? -> p2p_admin services a\n"
-      "warn services: b has waited for b for over 30 s, which is not running -> p2p_admin services b\n");
+      "FAIL services: b has waited for b for over 30 s, which is not running -> p2p_admin services b\n");
 }
 
 TEST_F(DoctorTest, problems_of_the_services_folder_are_named) {

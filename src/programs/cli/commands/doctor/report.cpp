@@ -32,8 +32,9 @@ void DoctorReport::warn(std::string_view check, std::string text, std::string re
   lines_.push_back(
       {DoctorLine::Level::warn, std::string(check), std::move(text), std::move(repair), std::move(code)});
 }
-void DoctorReport::fail(std::string_view check, std::string text, std::string repair) {
-  lines_.push_back({DoctorLine::Level::fail, std::string(check), std::move(text), std::move(repair)});
+void DoctorReport::fail(std::string_view check, std::string text, std::string repair, std::string code) {
+  lines_.push_back(
+      {DoctorLine::Level::fail, std::string(check), std::move(text), std::move(repair), std::move(code)});
 }
 
 std::string DoctorReport::start_command(const std::string& role) const {

@@ -25,7 +25,7 @@ class DoctorReport {
  public:
   void ok(std::string_view check, std::string text);
   void warn(std::string_view check, std::string text, std::string repair, std::string code = {});
-  void fail(std::string_view check, std::string text, std::string repair);
+  void fail(std::string_view check, std::string text, std::string repair, std::string code = {});
 
   /// Says that this machine's node comes from the package, so that repairs start nodes with systemctl.
   void set_packaged_role(std::string role) { packaged_role_ = std::move(role); }

@@ -93,6 +93,8 @@ std::string copy_reasons(const Value& copy, WallTime now) {
   for (const std::string what : {"timers", "methods"})
     if (const Value& names = health["failing_" + what]; names.size() > 0)
       text += fmt::format("  failing {}: {}\n", what, cell_text(names));
+  if (const Value& names = health["crashed_tasks"]; names.size() > 0)
+    text += "  crashed tasks: " + cell_text(names) + '\n';
   return text;
 }
 

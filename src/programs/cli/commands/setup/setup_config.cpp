@@ -68,9 +68,7 @@ std::vector<FlagSetting> settings_of_setup(const Invocation& args) {
   return settings;
 }
 
-std::vector<Assignment> settings_of_new_machine() {
-  return {{"services.retry_failed", true}, {"audit.service_calls", "summary"}};
-}
+std::vector<Assignment> settings_of_new_machine() { return {{"audit.service_calls", "summary"}}; }
 
 std::string config_file_object() { return std::string("file ") + system_config_file; }
 

@@ -1,0 +1,13 @@
+// What a running rollout does on purpose is no problem. What goes wrong in it has rows of its own, which stay.
+//
+// Pure. Threads: any.
+#pragma once
+
+#include "service_layer/status/problem_rows.hpp"
+
+namespace p2p {
+
+/// Removes the rows that only describe a running rollout. `deployments`: DeploymentReader::outlines.
+void drop_planned_work(ProblemList& list, const Value& deployments);
+
+}  // namespace p2p
