@@ -23,7 +23,8 @@ OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/acces
                 ("POST", "/peer/config/probe"), ("POST", "/peer/leases"), ("POST", "/peer/stores/ticket"),
                 ("POST", "/peer/stores/requests"), ("POST", "/peer/leases/batch"), ("POST", "/peer/reservations"),
                 ("POST", "/peer/endpoints"), ("POST", "/peer/service-jobs"), ("POST", "/peer/deployments/data"),
-                ("POST", "/peer/deployments/version"), ("POST", "/peer/deployments/data-place"), ("GET", "/peer/title")}
+                ("POST", "/peer/deployments/version"), ("POST", "/peer/deployments/data-place"), ("GET", "/peer/title"),
+                ("POST", "/peer/leases/copy")}
 BETWEEN_COORDINATORS = {"/peer/notify/queue", "/peer/stores/heads", "/peer/stores/rows", "/peer/stores/merge"}
 
 

@@ -25,7 +25,7 @@ class Exclusive(NetworkCase):
         self.net = self.enterContext(cluster("hub", "web1", "web2"))
         self.hub = self.net["hub"]
         self.solo = Solo(self.net.folder, lambda: "\n\n".join(each.text()[-3000:] for each in self.net.all.values()))
-        ordinary = self.solo.write(self.hub.home, "isolation = 'process'", cleanup=3, name="ledger")
+        ordinary = self.solo.write(self.hub.home, "isolation = 'process'\ntimeouts.stop = '50s'", cleanup=25, name="ledger")
         self.hub.run("deploy", ordinary, "--copies", "1", "--node", "web1", "--healthy-for", "0s")
         first = self.solo.next_run()
         until(lambda: self.net["web2"].ran("call", "ledger.health_check").returncode == 0, self.solo.logs)
@@ -33,6 +33,19 @@ class Exclusive(NetworkCase):
         self.assertEqual((first.node, self.solo.next_run().node), ("web1", "web2"))
         self.assertEqual(self.solo.pids("cleanups"), [first.pid])
         self.assertIn("its copy is no longer placed on this node", self.net["web1"].text(), "it was not stopped at once")
+
+    def test_a_rollout_fails_if_another_copy_keeps_running(self) -> None:
+        self.net = self.enterContext(cluster("hub", "web1", "web2"))
+        self.hub, other = self.net["hub"], self.net["web1"]
+        self.solo = Solo(self.net.folder, lambda: "\n\n".join(each.text()[-3000:] for each in self.net.all.values()))
+        draft = self.solo.write(other.home, "isolation = 'process'")
+        done("chown", "-R", other.user, draft)
+        draft.rename(other.home / "services/solo")
+        manual = self.solo.next_run()
+        failed = self.hub.ran("deploy", self.solo.write(self.hub.home), "--copies", "1", "--node", "web2")
+        self.assertEqual(failed.returncode, 7, failed)
+        self.assertIn("another copy keeps running on web1", failed.stdout + failed.stderr)
+        self.assertEqual(self.solo.pids("imports"), [manual.pid])
 
     def install_by_hand(self) -> None:
         draft = self.solo.write(self.hub.home)

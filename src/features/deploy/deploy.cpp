@@ -9,6 +9,7 @@
 #include "deploy/data/data_ledger.hpp"
 #include "deploy/data/data_lookup.hpp"
 #include "deploy/data/data_warnings.hpp"
+#include "deploy/machine/boot_check.hpp"
 #include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
 #include "deploy/machine/running_packages.hpp"
@@ -60,7 +61,7 @@ const ServiceSlot::Crash* crash_of_installed(DeployContext& node, const ServiceS
   const bool is_same =
       slot.last_crash != nullptr && slot.last_crash->content == slot.offered_content &&
       (slot.candidate == nullptr || slot.candidate->settings().config == slot.last_crash->config) &&
-      !node.loader.is_busy(slot.folder);
+      (!node.loader.is_busy(slot.folder) || (slot.is_retry && slot.lease == ServiceSlot::Lease::none));
   return is_same ? slot.last_crash.get() : nullptr;
 }
 
@@ -129,6 +130,7 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, co
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   loaded.is_node_stopping = node.is_stopping;
   loaded.inherits_account = node.loader.shares_inherited_account(name);
+  loaded.inherits_types = node.loader.has_inherited_types(name);
   loaded.inherited_versions = node.loader.inherited_versions(name);
   loaded.is_renewing = node.loader.is_renewing(name);
   loaded.has_data = data.sight(name).has_files;
@@ -136,6 +138,7 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, co
   if (slot == nullptr) return loaded;
   if (slot->service != name) loaded.name = slot->service;
   if (slot->running != nullptr) loaded.why_shared = slot->running->instance().confinement().why_shared;
+  loaded.is_in_process = slot->running != nullptr && slot->running->instance().isolation() == "in_process";
   const bool runs = slot->status == ServiceStatus::running && slot->running != nullptr &&
                     slot->order == ServiceSlot::Order::run;
   const bool is_stopped = slot->order == ServiceSlot::Order::disable;
@@ -267,9 +270,11 @@ class DeployFeature final : public Feature {
         fleet_(node, table_, keeper_, data_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
         data_lookup_(node, table_, fleet_, store),
-        local_(node, table_, fleet_, keeper_),
+        confirmation_(node, table_),
+        boot_(node, table_, confirmation_, keeper_, [this] { local_.keep(); }),
+        local_(node, table_, fleet_, keeper_, boot_),
         releases_(node, table_, keeper_, store, versions_.fetches()),
-        stateful_starts_(node, table_, fleet_, keeper_),
+        stateful_starts_(node, table_, confirmation_, fleet_, keeper_),
         copy_changes_(node, table_, fleet_, replicas_),
         rollouts_(node, table_, fleet_, keeper_, placements_, local_),
         scheduler_(node, table_, fleet_),
@@ -303,6 +308,7 @@ class DeployFeature final : public Feature {
     drainer_.continue_drain();
     unhealthy_restarts_.tick();
     stateful_starts_.tick();
+    boot_.start();
     local_.keep();
     if (!has_changed) rollouts_.tick();  // otherwise `table_changed` has just followed them
     running_packages_.tick(table_.snapshot());
@@ -336,8 +342,6 @@ class DeployFeature final : public Feature {
   void table_changed(const DeploymentTable& before) {
     for (const Deployment& deployment : table_.snapshot().deployments) {
       node_.services.publisher().set_interchangeable(deployment.service, deployment.has_number());
-      node_.services.failures().set_always_retried(deployment.service,
-                                                   deployment.copies.has_value() || deployment.is_stateful());
       announce_rollout(node_, before.find(deployment.service), deployment);
     }
     data_.watch(table_.snapshot());
@@ -389,6 +393,8 @@ class DeployFeature final : public Feature {
   FleetView fleet_;
   PlacementLookup placements_;
   DataLookup data_lookup_;
+  TableConfirmation confirmation_;
+  BootCheck boot_;
   LocalServices local_;
   LocalReleases releases_;
   StatefulStarts stateful_starts_;

@@ -6,11 +6,10 @@
 
 #include "base/files/file_io.hpp"
 #include "base/files/read_text.hpp"
-#include "bridge/catalogue_view.hpp"
-#include "bridge/offered_events.hpp"
 #include "feature/placements.hpp"
 #include "host/process_fence.hpp"
 #include "hosting/service_loader.hpp"
+#include "leases/copy_search.hpp"
 #include "leases/lease_link.hpp"
 
 namespace p2p {
@@ -18,12 +17,16 @@ namespace {
 
 /// A shorter wait for a lease is not reported, and a service that pauses for a shorter time keeps its lease.
 constexpr std::chrono::seconds lease_grace{3};
-constexpr std::chrono::seconds last_release_time{1}, other_copy_wait{20}, longest_refusal_age{5};
+constexpr std::chrono::seconds last_release_time{1}, longest_refusal_age{5};
 constexpr const char* placed_elsewhere = "it is exclusive, and its copy is not placed on this node";
 
 class LeasesFeature final : public Feature {
  public:
-  explicit LeasesFeature(LeasesContext& node) : node_(node), server_(node), link_(node, server_) {
+  explicit LeasesFeature(LeasesContext& node)
+      : node_(node),
+        server_(node),
+        link_(node, server_),
+        search_(node, [this](const std::string& folder) { return leases_.contains(folder); }) {
     node.loader.ask_lease = std::bind_front(&LeasesFeature::ask, this);
   }
 
@@ -84,38 +87,18 @@ class LeasesFeature final : public Feature {
       why = now - own->answered_at < longest_refusal_age && !own->refusal.empty()
                 ? own->refusal
                 : "no writer responds; see `p2p_admin coordinators`";
-    else if (now - own->locked_at < other_copy_wait && own->fence->is_empty())
-      why = other_copy(folder);
-    if (why.empty()) return {.fence = own->fence};
-    return {awaited, now - own->locked_at < lease_grace ? "" : why};
-  }
-
-  /// A version that was not exclusive holds no lease, so only the catalogue tells when it has stopped.
-  ///
-  ///  1. A deployment turns `exclusive` on, and places the copy on web-2, which gets the lease at once.
-  ///  2. web-1 still offers the earlier version. It then withdraws it, and lists it as stopping while its cleanup() runs.
-  ///  3. web-2 starts its copy when web-1 does neither, or after `other_copy_wait`.
-  [[nodiscard]] std::string other_copy(const std::string& folder) const {
-    // All recent versions were exclusive then, and the catalogue lists a dead machine for longer than its lease lasts.
-    if (node_.placements->failover(folder).longest < default_failover &&
-        !node_.placements->is_rolling(folder))
-      return {};
-    // A node that has never run the service does not know its name, which may differ from its folder's.
-    const ServiceSlot* const slot = node_.services.find_folder(folder);
-    const std::string& service = slot == nullptr ? folder : slot->service;
-    const auto cluster = node_.view.catalogue();
-    for (const auto& [name, offers] : cluster->services())
-      for (const auto& offer : offers) {
-        if (name != service && offered_folder(offer) != folder) continue;
-        for (const CatalogueView::Node* other : *offer.nodes)
-          if (!other->self) return "an earlier copy is still running on " + other->id;
+    if (own->fence->is_empty()) {
+      // The other nodes are asked while the lease is awaited, so that a dead one does not delay a failover.
+      const OtherCopies::Verdict others = search_.look(folder);
+      if (others.is_final) {
+        search_.end(folder);
+        return {none, others.obstacle};
       }
-    for (const CatalogueView::Node& other : cluster->nodes()) {
-      if (other.self || other.document == nullptr) continue;
-      for (const std::string& name : other.document->stopping_services)
-        if (name == service || name == folder) return "an earlier copy is still stopping on " + other.id;
+      if (why.empty()) why = others.obstacle;
     }
-    return {};
+    if (!why.empty()) return {awaited, now - own->locked_at < lease_grace ? "" : why};
+    search_.end(folder);
+    return {.fence = own->fence};
   }
 
   /// In network mode, holding the same lock in the same boot proves that the previous node process has ended, so a node that
@@ -168,6 +151,7 @@ class LeasesFeature final : public Feature {
     if (!own.fence->is_empty() || (is_here && !finished_ && now - own.used_at < lease_grace)) return;
     std::exchange(own.fence, {})->set_deadline({});
     own.lock = UniqueFd();
+    search_.end(folder);
   }
 
   void send(const std::string& folder, const OwnPtr& own) {
@@ -192,6 +176,7 @@ class LeasesFeature final : public Feature {
   LeasesContext& node_;
   LeaseServer server_;
   LeaseLink link_;
+  CopySearch search_;
   std::map<std::string, OwnPtr> leases_;
   Job finished_;
 };

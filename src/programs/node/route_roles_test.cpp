@@ -276,6 +276,7 @@ constexpr RoleRow role_table[] = {
     {"GET", "/peer/deployments", "-----y"},
     {"POST", "/peer/leases", "-----y"},
     {"POST", "/peer/leases/batch", "-----y"},
+    {"POST", "/peer/leases/copy", "-----y"},
     {"POST", "/peer/leases/relayed", "-----y"},
     {"POST", "/peer/service-jobs", "-----y"},
     {"POST", "/peer/service-jobs/relayed", "-----y"},

@@ -36,6 +36,12 @@ void Deployer::update(Behaviour behaviour) {
   deploy(*world_.writer(), {static_cast<int>(versions_.size()) + 1, behaviour});
 }
 
+void Deployer::move_to(const std::string& node, bool is_exclusive) {
+  Workload as = workload;
+  as.is_exclusive = is_exclusive;
+  deploy(*world_.writer(), {static_cast<int>(versions_.size()) + 1, Behaviour::good}, as, node);
+}
+
 void Deployer::roll_back() {
   const Host& writer = *world_.writer();
   begin(Kind::roll_back, writer, change_ ? "undo the rollout" : "roll back");
@@ -84,22 +90,30 @@ Deployer::Change& Deployer::begin(Kind kind, const Host& writer, const std::stri
   return change_.emplace(Change{.kind = kind, .began = began, .writer = &writer.node.machine});
 }
 
-void Deployer::deploy(const Host& writer, Version version) {
-  const PackedVersion packed = pack_version(workload, world_.runtime, version);
+void Deployer::deploy(const Host& writer, Version version) { deploy(writer, version, workload, {}); }
+
+/// `node` is empty for the usual selection.
+void Deployer::deploy(const Host& writer, Version version, const Workload& as, const std::string& node) {
+  const PackedVersion packed = pack_version(as, world_.runtime, version);
   versions_[packed.hash] = version;
   const PackageStore packages(writer.node.context.state.directory("packages").value());
   if (!packages.has(packed.hash)) packages.add(packed.hash, 0, packed.archive, packed.archive.size()).value();
   begin(Kind::deploy, writer, "deploy " + version.script()).version = version;
   if (world_.changing.contains(workload.name)) world_.updating_to[workload.name] = version.number;
-  writer.changes().deploy(request_for(packed), {}, administrator(), response_.from(writer.node.machine));
+  DeploymentRequest request = request_for(packed, as);
+  if (!node.empty()) request.select = {.nodes = {node}};
+  writer.changes().deploy(request, {}, administrator(), response_.from(writer.node.machine));
 }
 
-DeploymentRequest Deployer::request_for(const PackedVersion& packed) {
+DeploymentRequest Deployer::request_for(const PackedVersion& packed, const Workload& as) {
   DeploymentRequest request{.service = workload.name,
                             .package = packed.hash,
                             .batch = {1},
                             .healthy_for = 4s,
                             .service_toml = packed.service_toml};
+  // It changes selectors, and updates services that stop first while other machines are off.
+  request.accept.add(Risk::Kind::removal);
+  request.accept.add(Risk::Kind::outage);
   if (workload.copies == 0) {
     request.select.nodes = {"w1", "w2"};
     return request;
@@ -107,7 +121,7 @@ DeploymentRequest Deployer::request_for(const PackedVersion& packed) {
   request.copies = WantedCopies{workload.copies};
   if (!may_use_coordinators_ || workload.is_stateful) request.select.roles = {"worker"};
   if (replaces_unhealthy_) request.replace_unhealthy = 20s;
-  if (workload.is_exclusive) request.failover = dice_.pick<std::chrono::seconds>({10s, 20s, 40s});
+  if (as.is_exclusive) request.failover = dice_.pick<std::chrono::seconds>({10s, 20s, 40s});
   return request;
 }
 

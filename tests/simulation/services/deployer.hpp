@@ -18,6 +18,8 @@ class Deployer {
   void update(Behaviour behaviour = Behaviour::good);
   void roll_back();
   void remove();
+  /// Deploys a new version of the one copy to that node.
+  void move_to(const std::string& node, bool is_exclusive);
   /// From now on, it only deploys a good version where a bad one or none is deployed.
   void wind_down() { is_winding_down_ = true; }
   void tick();
@@ -45,7 +47,8 @@ class Deployer {
   [[nodiscard]] bool is_beyond_repair() const;
   Change& begin(Kind kind, const Host& writer, const std::string& what);
   void deploy(const Host& writer, Version version);
-  [[nodiscard]] DeploymentRequest request_for(const PackedVersion& packed);
+  void deploy(const Host& writer, Version version, const Workload& as, const std::string& node);
+  [[nodiscard]] DeploymentRequest request_for(const PackedVersion& packed, const Workload& as);
   void take_response(Change& change, const Result<DeploymentPage>& response);
   void follow(Change& change);
   void watch_trial();

@@ -85,6 +85,9 @@ void ScriptedLoader::look(const std::string& name) {
 
   cancel_load(folder);
   folder.examined = script;
+  if (const ServiceSlot* const slot = registry_.find_folder(name);
+      (slot == nullptr || !slot->is_occupied()) && defers_start(name))
+    return registry_.report_step(name, deferred_start_step);
   folder.installation_load.note_load(script);
   folder.job = ++last_job_;
   const auto settings = read_service_toml(name, read_text(path + "/service.toml"));

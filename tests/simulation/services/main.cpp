@@ -5,6 +5,7 @@
 // 1. Planned work that reports plain success never takes the last ready copy, apart from an exclusive service's handover. A
 //    restart succeeds only when the machine's services are ready again.
 // 2. Exclusive copies never overlap, and one broken path costs no lease. Deployments change the failover time amid the faults.
+//    The first exclusive version does not start before the ordinary one on another machine has ended.
 // 3. When the faults end, every service soon has its copies, with the deployed version and the stored values. Then nothing moves.
 // 4. Any shortfall of over a minute is listed as a problem.
 // 5. Programs, which every fourth seed has, get their time to stop. Rollouts and rollbacks stop one copy at a time.
@@ -18,8 +19,8 @@
 //     No copy starts a version before that version's command has succeeded.
 //
 // Rule 6 accepts any restart while a service is being changed or its machine has just returned. A rollback reloads a service that
-// is no program even if its version still runs, and a machine that returns starts the version in its folder even if that was
-// rolled back meanwhile.
+// is no program even if its version still runs, and a machine that returns without a path to a coordinator starts the version in its
+// folder even if that was rolled back meanwhile.
 //
 // With --stateful as the first argument, it plays stateful_story.hpp instead.
 #include <algorithm>
@@ -58,6 +59,7 @@ class Story {
     end_faults();
     settle("the cluster does not settle");
     rest();
+    if (seed_ % 2 == 0 && !has_failed()) turn_exclusive_on();
     variables_.check_logs();
   }
 
@@ -274,6 +276,20 @@ class Story {
       world_.history.fail("the cluster had settled, but now " + text);
   }
 
+  /// It comes last, because a fault or a rollback would let the ordinary version run beside another copy.
+  void turn_exclusive_on() {
+    Deployer& cron =
+        *std::ranges::find_if(deployers_, [](const Deployer& each) { return each.workload.is_exclusive; });
+    for (const auto& [node, is_exclusive] : {std::pair("w1", false), std::pair("w2", true)}) {
+      if (has_failed() || world_.writer() == nullptr) return;
+      world_.last_lease_holder.clear();
+      cron.move_to(node, is_exclusive);
+      settle("the cluster does not settle after `exclusive` has changed");
+    }
+    if (world_.last_lease_holder == "w2")
+      world_.history.count("an exclusive version replaced an ordinary one");
+  }
+
   const std::uint64_t seed_;
   World world_;
   Faults faults_{world_};
@@ -307,6 +323,7 @@ std::vector<std::string> situations(bool with_rare_ones) {
                                "a stop-first service was stopped for an update",
                                "a version on trial was rolled back",
                                "an earlier version was restored",
+                               "an exclusive version replaced an ordinary one",
                                "missing copies were listed as a problem",
                                "the writer died during a release command"};
   if (with_rare_ones)

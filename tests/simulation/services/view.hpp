@@ -1,6 +1,6 @@
 // SimView: the part of NodeView that `deploy` and `leases` use. Its other functions throw.
 //
-// Limits: its catalogue is empty, so only the lease keeps an exclusive copy from starting beside another one.
+// Limits: its catalogue is empty, so an exclusive copy asks the other nodes for their copies only during a rollout.
 #pragma once
 
 #include <stdexcept>

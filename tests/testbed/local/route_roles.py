@@ -148,6 +148,7 @@ ROUTES = [
     ("GET", "/peer/deployments", "node"),
     ("POST", "/peer/leases", "node"),
     ("POST", "/peer/leases/batch", "node"),
+    ("POST", "/peer/leases/copy", "node"),
     ("POST", "/peer/leases/relayed", "node"),
     ("POST", "/peer/service-jobs", "node"),
     ("POST", "/peer/service-jobs/relayed", "node"),

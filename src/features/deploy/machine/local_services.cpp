@@ -1,5 +1,6 @@
 #include "deploy/machine/local_services.hpp"
 
+#include <algorithm>
 #include <ranges>
 
 #include "deploy/changes/owner_checks.hpp"
@@ -20,6 +21,9 @@ bool lacks_deployed_version(const Deployment& deployment, const ServiceReport& r
 Renewal renewal_on(const Deployment& deployment, const std::string& node, const Wanted& wanted) {
   const Rollout& rollout = deployment.rollout;
   if (wanted.kind == Wanted::Kind::as_it_is) return Renewal::none;
+  // A rollback of unchanged files has stopped before this node, so its copy stays under its own account.
+  if (rollout.package == deployment.package && std::ranges::count(rollout.kept_nodes, node) > 0)
+    return Renewal::succeeded;
   if (rollout.is_rolling_back || rollout.status == RolloutStatus::rolled_back) return Renewal::undone;
   if (rollout.status == RolloutStatus::done) return Renewal::succeeded;
   return rollout.renews_account && deployment.is_rolling() && rollout.has_reached(node) ? Renewal::begun
@@ -65,7 +69,8 @@ void LocalServices::keep_if(const std::function<bool(const Deployment&)>& is_due
                                    ? deployment.epochs.at(self->id)
                                    : 0,
                       .is_program = !deployment.live_programs().empty(),
-                      .renewal = renewal_on(deployment, node_.facts.node_id, wanted)});
+                      .renewal = renewal_on(deployment, node_.facts.node_id, wanted),
+                      .is_unconfirmed = boot_.is_asking()});
   }
   // These stay as they are, but the keeper has to know them for its reports.
   for (const SkippedEntry& skipped : skipped_entries(table_.snapshot())) {

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "deploy/machine/boot_check.hpp"
 #include "deploy/reports/fleet_view.hpp"
 
 namespace p2p {
@@ -18,8 +19,8 @@ namespace p2p {
 class LocalServices {
  public:
   LocalServices(DeployContext& node, const DeploymentStore& table, const FleetView& fleet,
-                ServiceKeeper& keeper)
-      : node_(node), table_(table), fleet_(fleet), keeper_(keeper) {}
+                ServiceKeeper& keeper, const BootCheck& boot)
+      : node_(node), table_(table), fleet_(fleet), keeper_(keeper), boot_(boot) {}
 
   /// Call it once a second.
   void keep();
@@ -39,6 +40,7 @@ class LocalServices {
   const DeploymentStore& table_;
   const FleetView& fleet_;
   ServiceKeeper& keeper_;
+  const BootCheck& boot_;
   std::set<std::string> stopped_;        // the services that `stop_if_replaced` has stopped
   std::set<std::string> left_disabled_;  // stateful copies that are no longer placed here, and still disabled
   std::map<std::string, std::string> unconfined_;  // why `confined` has failed, by service

@@ -51,8 +51,10 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
     service.is_deploying = order.is_deploying;
     service.is_program = order.is_program;
     follow_epoch(order, service);
-    if (service.work == Work::none) follow_renewal(order, service);
-    if (service.work == Work::none) keep_one(order, service);
+    if (service.work == Work::none && !order.is_unconfirmed) {
+      follow_renewal(order, service);
+      keep_one(order, service);
+    }
     const bool may_recover = service.unhealthy_since != Instant{};
     if ((order.is_watched || may_recover) && service.work == Work::none) check_health(order.service, service);
   }
@@ -236,6 +238,24 @@ bool ServiceKeeper::is_removing(const std::string& name) const {
          !found->second.installed.empty() && found->second.error.empty();
 }
 
+bool ServiceKeeper::has_requested_load(const std::string& name) const {
+  const auto found = services_.find(name);
+  return found != services_.end() &&
+         (found->second.work == Work::loading || found->second.loaded_at != Instant{});
+}
+
+bool ServiceKeeper::has_outdated_files(const std::string& name) const {
+  const auto found = services_.find(name);
+  if (found == services_.end() || found->second.loaded.empty() || has_requested_load(name)) return false;
+  const Service& service = found->second;
+  if (service.work != Work::none) return true;
+  switch (service.wanted.kind) {
+    case Kind::package: return service.loaded != service.wanted.package;
+    case Kind::own_before: return service.loaded == service.wanted.package;
+    default: return service.wanted.kind == Kind::nothing;
+  }
+}
+
 /// A service may start before this object has learned of its installation.
 bool ServiceKeeper::has_installed(const std::string& name) const {
   const auto found = services_.find(name);
@@ -258,9 +278,11 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
       found != services_.end() && (!found->second.installed.empty() || found->second.work != Work::none);
   ServiceReport report{.service = name};
   report.is_node_stopping = loaded.is_node_stopping;
+  report.is_in_process = loaded.is_in_process;
   report.has_data = loaded.has_data;
   report.is_by_hand = !is_ours && loaded.state != LoadedState::absent;
   report.inherits_account = loaded.inherits_account;
+  report.inherits_types = loaded.inherits_types;
   report.inherited_versions = loaded.inherited_versions;
   if (found == services_.end()) return report;
   const Service& service = found->second;

@@ -44,6 +44,7 @@ class ServiceKeeper final : public StoreProblems {
     std::uint64_t epoch = 0;    ///< see `follow_epoch`; 0: none, or its lease has the same effect
     bool is_program = false;
     Renewal renewal = Renewal::none;
+    bool is_unconfirmed = false;  ///< it may be outdated, so it is not carried out yet
   };
   /// How the loader of services sees a folder.
   struct Loaded {
@@ -61,9 +62,11 @@ class ServiceKeeper final : public StoreProblems {
     Instant crashed_at{};  ///< the process of the version in the folder, even if it is being started again
     std::string crash{};   ///< its cause; for a program, followed by the last lines
     bool is_node_stopping = false;
+    bool is_in_process = false;                          ///< as in ServiceReport
     std::optional<bool> has_data{};                      ///< as in ServiceReport
     bool inherits_account = false, is_renewing = false;  ///< as in ServiceLoader
     std::set<std::string> inherited_versions{};          ///< likewise
+    bool inherits_types = false;                         ///< as in ServiceReport
     // Only of programs.
     bool is_program = false, is_stopping = false, ends_with_node = false;  ///< as in ServiceReport
     std::string proxy_failure{};                                           ///< likewise
@@ -106,6 +109,10 @@ class ServiceKeeper final : public StoreProblems {
   /// Empty if no deployment has installed the folder; none while it is being exchanged or removed.
   [[nodiscard]] std::optional<std::string> installed_package(const std::string& name) const;
   [[nodiscard]] bool is_removing(const std::string& service) const;
+  /// Whether it has had the service loaded since the node's start.
+  [[nodiscard]] bool has_requested_load(const std::string& name) const;
+  /// Whether the folder still has the files that the node found at its start, and those are to be replaced or removed.
+  [[nodiscard]] bool has_outdated_files(const std::string& name) const;
   /// For the reports about a service that `keep` has been given.
   void set_release(const std::string& service, std::optional<ReleaseRun> run);
   void set_store_problem(const std::string& service, const std::string& why) override;

@@ -211,6 +211,31 @@ TEST(ServiceKeeper, returns_to_the_version_that_this_node_had_and_stays_there) {
   EXPECT_EQ(node.versions.calls, std::vector<std::string>{"install mine"});
 }
 
+TEST(ServiceKeeper, an_unconfirmed_order_changes_nothing) {
+  KeeperNode node;
+  node.versions.services = {{"web", "old", {}}};
+  node.keeper.keep({{.service = "web", .wanted = {Kind::package, "rejected"}, .is_unconfirmed = true}});
+  EXPECT_TRUE(node.keeper.has_outdated_files("web"));
+  node.keeper.keep({{.service = "web", .wanted = {Kind::package, "old"}}});
+  EXPECT_FALSE(node.keeper.has_outdated_files("web"));
+  EXPECT_TRUE(node.versions.calls.empty());
+}
+
+TEST(ServiceKeeper, the_files_of_the_start_are_outdated_until_they_are_replaced_or_removed) {
+  for (const Wanted& wanted :
+       {Wanted{Kind::package, "old"}, Wanted{Kind::own_before, "rejected"}, Wanted{Kind::nothing, {}}}) {
+    KeeperNode node;
+    node.versions.services = {{"web", "rejected", {"old"}}};
+    node.versions.problem = Error(Errc::not_found, "no node has the package");
+    (void)node.keep(wanted);
+    EXPECT_TRUE(node.keeper.has_outdated_files("web"));
+    node.versions.problem.reset();
+    (void)node.keep(wanted, 10s);
+    EXPECT_FALSE(node.keeper.has_outdated_files("web"));
+    EXPECT_EQ(node.keeper.has_requested_load("web"), wanted.kind != Kind::nothing);
+  }
+}
+
 TEST(ServiceKeeper, leaves_alone_what_nobody_has_deployed) {
   KeeperNode node;
   EXPECT_TRUE(node.keep({Kind::nothing, {}}, 30s).is_by_hand);

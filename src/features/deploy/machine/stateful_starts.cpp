@@ -11,8 +11,6 @@
 namespace p2p {
 namespace {
 
-constexpr PeerRoute table_version_route{
-    .verb = "POST", .pattern = "/peer/deployments/version", .timeout = std::chrono::seconds(3)};
 /// A node that has just started needs a moment to find the others. After it, the start fails and is retried.
 constexpr std::chrono::seconds longest_confirmation_wait{20}, longest_coordinator_search{5};
 constexpr std::chrono::milliseconds confirmation_poll{200};
@@ -21,11 +19,9 @@ constexpr std::chrono::minutes kill_is_listed_for{10};
 
 }  // namespace
 
-StatefulStarts::StatefulStarts(DeployContext& node, DeploymentStore& table, const FleetView& fleet,
-                               const ServiceKeeper& keeper)
-    : node_(node), table_(table), fleet_(fleet), keeper_(keeper) {
-  node.peers.handle(table_version_route,
-                    [this](const PeerCall&, NodeDone reply) { tell_version(std::move(reply)); });
+StatefulStarts::StatefulStarts(DeployContext& node, DeploymentStore& table, TableConfirmation& confirmation,
+                               const FleetView& fleet, const ServiceKeeper& keeper)
+    : node_(node), table_(table), confirmation_(confirmation), fleet_(fleet), keeper_(keeper) {
   node.services.admit_stateful = [this, alive = std::weak_ptr(alive_)](const std::string& folder,
                                                                        LiveService::Admitted done) {
     if (alive.expired()) return;
@@ -46,7 +42,7 @@ void StatefulStarts::tick() {
     has_stateful = has_stateful || slot != nullptr;
     if (slot != nullptr && slot->running != nullptr) have_run_.insert(deployment.service);
   }
-  if (has_stateful || !refused_.empty()) ask_for_version();
+  if (has_stateful || !refused_.empty()) confirmation_.ask();
   retry_refused();
 }
 
@@ -60,7 +56,7 @@ void StatefulStarts::admit(const std::string& folder, Instant since, const LiveS
   const bool is_in_table =
       deployment != nullptr && (deployment->is_stateful() || deployment->had_data_on(node_.facts.node_id));
   if (!is_in_table && !keeper_.has_installed(folder)) return done({});
-  ask_for_version();
+  confirmation_.ask();
   const Obstacle obstacle = obstacle_by_table(folder);
   if (obstacle == Obstacle::empty) return look_for_data(folder, done);
   if (obstacle == Obstacle::unconfirmed && is_worth_waiting(folder, since)) {
@@ -89,8 +85,9 @@ bool StatefulStarts::is_worth_waiting(const std::string& folder, Instant since) 
   const bool knows_coordinator = std::ranges::any_of(view->members(), [](const ClusterMember& member) {
     return member.role() == "coordinator" && member.is_living();
   });
-  return node_.clock.now() - since <
-         (knows_coordinator ? longest_confirmation_wait : longest_coordinator_search);
+  const Instant now = node_.clock.now();
+  return knows_coordinator ? now - since < longest_confirmation_wait
+                           : now - node_.facts.started < longest_coordinator_search;
 }
 
 /// An administrator may know what no coordinator can tell:
@@ -130,7 +127,7 @@ void StatefulStarts::look_for_data(const std::string& folder, const LiveService:
 ///
 /// A copy that is already running, such as a program that has survived its node, may be restarted meanwhile.
 StatefulStarts::Obstacle StatefulStarts::obstacle_by_table(const std::string& folder) const {
-  if (!is_confirmed() && !have_run_.contains(folder)) return Obstacle::unconfirmed;
+  if (!confirmation_.is_confirmed() && !have_run_.contains(folder)) return Obstacle::unconfirmed;
   const Deployment* const deployment = table_.snapshot().find(folder);
   if (deployment == nullptr) return Obstacle::none;
   const ClusterViewPtr view = node_.peers.members();
@@ -164,47 +161,6 @@ void StatefulStarts::add_problems(std::vector<FeatureProblem>& all) const {
   for (const auto& [service, warning] :
        node_.services.versions().kills_since(node_.clock.now() - kill_is_listed_for))
     all.push_back(make_problem(ProblemCode::stateful_copy_killed, {service, warning}));
-}
-
-// ---------------------------------------------------------------- the version of the table
-
-bool StatefulStarts::is_confirmed() const {
-  return confirmed_version_ && table_.snapshot().version >= *confirmed_version_;
-}
-
-/// Asks the coordinators in turn, since this node may be cut off from the writer.
-void StatefulStarts::ask_for_version() {
-  if (is_confirmed() || is_asking_) return;
-  const ClusterViewPtr view = node_.peers.members();
-  std::vector<std::string> coordinators;
-  for (const ClusterMember& member : view->members())
-    if (member.role() == "coordinator" && member.is_living()) coordinators.push_back(member.id);
-  if (node_.leadership.check_may_write()) coordinators = {node_.facts.node_id};
-  if (coordinators.empty()) return;
-  const std::string asked = coordinators[requests_++ % coordinators.size()];
-  is_asking_ = true;
-  auto take = [this, alive = std::weak_ptr(alive_), asked](const Result<Value>& response) {
-    if (alive.expired()) return;
-    is_asking_ = false;
-    if (!response || (*response)["version"].kind() != Value::Kind::integer) return;
-    confirmed_version_ = static_cast<std::uint64_t>((*response)["version"].as_int());
-    table_.catch_up(asked, *confirmed_version_);
-  };
-  if (asked == node_.facts.node_id) return tell_version(std::move(take));
-  node_.peers.request(table_version_route, {.node = asked, .body = Value::object()}, std::move(take));
-}
-
-void StatefulStarts::tell_version(NodeDone done) {
-  const bool is_writer = node_.leadership.check_may_write().has_value();
-  if (!is_writer && !node_.leadership.store().has_majority())
-    return done(fail(node_.leadership.not_leader()));
-  node_.leadership.store().catch_up(
-      [this, alive = std::weak_ptr(alive_), done = std::move(done)](bool is_current) mutable {
-        if (alive.expired()) return;
-        if (!is_current) return done(fail(Errc::unavailable, "no majority of the coordinators responds"));
-        table_.refresh();
-        done(Value{{"version", table_.snapshot().version}});
-      });
 }
 
 }  // namespace p2p

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "deploy/machine/table_confirmation.hpp"
 #include "deploy/reports/fleet_view.hpp"
 #include "framework/service_registry.hpp"
 
@@ -17,9 +18,9 @@ namespace p2p {
 
 class StatefulStarts {
  public:
-  /// Registers its route, and itself with the registry.
-  StatefulStarts(DeployContext& node, DeploymentStore& table, const FleetView& fleet,
-                 const ServiceKeeper& keeper);
+  /// Registers itself with the registry.
+  StatefulStarts(DeployContext& node, DeploymentStore& table, TableConfirmation& confirmation,
+                 const FleetView& fleet, const ServiceKeeper& keeper);
   StatefulStarts(const StatefulStarts&) = delete;
   StatefulStarts& operator=(const StatefulStarts&) = delete;
 
@@ -39,18 +40,11 @@ class StatefulStarts {
   [[nodiscard]] bool is_worth_waiting(const std::string& folder, Instant since) const;
   void confirm_by_hand(const std::string& folder);
 
-  [[nodiscard]] bool is_confirmed() const;
-  void ask_for_version();
-  /// The version of the table, if this node knows that it is the latest.
-  void tell_version(NodeDone done);
-
   DeployContext& node_;
   DeploymentStore& table_;
+  TableConfirmation& confirmation_;
   const FleetView& fleet_;
   const ServiceKeeper& keeper_;
-  std::optional<std::uint64_t> confirmed_version_;  // as a coordinator has told it since this node's start
-  bool is_asking_ = false;
-  std::size_t requests_ = 0;                 // selects the coordinator to ask
   std::set<std::string> have_run_;           // since this node's start, or confirmed by an administrator
   std::map<std::string, Obstacle> refused_;  // by folder
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();

@@ -109,9 +109,11 @@ Value ServiceReport::to_value() const {
   if (waits_for_calls) value.set("waits_for_calls", true);
   if (is_node_stopping) value.set("node_stopping", true);
   if (inherits_account) value.set("inherits_account", true);
+  if (inherits_types) value.set("inherits_types", true);
   if (is_changing_account) value.set("changing_account", true);
   if (!inherited_versions.empty())
     value.set("inherited_versions", Array(inherited_versions.begin(), inherited_versions.end()));
+  if (is_in_process) value.set("in_process", true);
   if (has_data) value.set("has_data", *has_data);
   return value;
 }
@@ -140,8 +142,10 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .has_data = value["has_data"].is_null() ? std::nullopt : std::optional(value["has_data"].get<bool>()),
         .is_node_stopping = value["node_stopping"].get<bool>(),
         .inherits_account = value["inherits_account"].get<bool>(),
+        .inherits_types = value["inherits_types"].get<bool>(),
         .is_changing_account = value["changing_account"].get<bool>(),
         .inherited_versions = versions_in(value["inherited_versions"]),
+        .is_in_process = value["in_process"].get<bool>(),
         .output = value["output"].get<std::string>().substr(0, 4096),
         .is_stopping = value["stopping"].get<bool>(),
         .ends_with_node = value["ends_with_node"].get<bool>(),

@@ -55,8 +55,10 @@ struct ServiceReport {
   std::optional<bool> has_data{};    ///< whether its data folder has files; none if that is not known
   bool is_node_stopping = false;     ///< the report says nothing about the version then
   bool inherits_account = false;     ///< it shares the node's account, as it did before the upgrade
+  bool inherits_types = false;       ///< it gets its variables as text, as it did before the upgrade
   bool is_changing_account = false;  ///< a rollback would have to give it that account again, or is doing so
   std::set<std::string> inherited_versions{};  ///< the packages that get the node's account there
+  bool is_in_process = false;  ///< it runs in the process of its node, so its crash would end the node
   // Only of programs.
   std::string output{};         ///< the last lines of one that has failed
   bool is_stopping = false;     ///< some version still lingers or stops

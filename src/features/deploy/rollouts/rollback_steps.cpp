@@ -30,9 +30,11 @@ ReturnState return_state(const Deployment& deployment, const RolloutNode& node,
       !progress.problem.empty())
     return ReturnState::not_concerned;
   if (progress.has_report && progress.report.is_changing_account) return ReturnState::under_way;
+  // With unchanged files, a copy may have to return to the node's account. Only its report says whether it does.
+  const bool returns_account =
+      previous == rejected && deployment.rollout.renews_account &&
+      (!progress.has_report || progress.report.inherited_versions.contains(previous));
   // If only the selection was changed, only the added nodes have something to undo.
-  const bool returns_account = previous == rejected && deployment.rollout.renews_account &&
-                               progress.has_report && progress.report.inherited_versions.contains(previous);
   if (previous == rejected && !returns_account &&
       (progress.is_selected || deployment.canaries.contains(node.id) || !node.before.empty()))
     return ReturnState::not_concerned;
@@ -137,10 +139,11 @@ void keep_working_copies(Deployment& deployment, const RolloutWatch::Look& look)
   for (const RolloutNode& node : rollout.nodes) {
     if (node.step > rollout.kept_steps) continue;
     const NodeProgress progress = look(node.id);
-    if (!progress.has_report || !progress.is_selected || progress.report.state != ServiceState::running ||
-        progress.report.package == package_for(deployment, node.id))
-      continue;
-    deployment.canaries[node.id] = progress.report.package;
+    const ServiceReport& report = progress.report;
+    if (!progress.has_report || !progress.is_selected || report.state != ServiceState::running) continue;
+    const bool has_other_files = report.package != package_for(deployment, node.id);
+    if (!has_other_files && !report.is_changing_account) continue;
+    if (has_other_files) deployment.canaries[node.id] = report.package;
     rollout.kept_nodes.push_back(node.id);
   }
   if (rollout.kept_nodes.empty()) return;

@@ -22,7 +22,7 @@ void set_return_order(Rollout& rollout, const std::vector<RolloutNode>& order);
 [[nodiscard]] bool is_step_returning(const Deployment& deployment, const RolloutWatch::Look& look);
 
 /// Call it when a step has returned. If the previous version has failed there, or a proxy could not load its new port, the copies
-/// that still work keep their version, as canaries, and the rollback has no further steps.
+/// that still work keep their version, as canaries, or the account that the rollout gave them, and the rollback has no further steps.
 void keep_working_copies(Deployment& deployment, const RolloutWatch::Look& look);
 
 }  // namespace p2p

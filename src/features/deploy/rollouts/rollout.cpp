@@ -49,6 +49,12 @@ void end_running_node(RolloutNode& node, const Deployment& deployment, const Ser
            "first, then deploy again");
 }
 
+/// Whether the cause lies outside the version.
+bool is_kept_from_running(Readiness readiness) {
+  return readiness == Readiness::disabled || readiness == Readiness::on_hold ||
+         readiness == Readiness::lacks_variable || readiness == Readiness::lacks_lease;
+}
+
 bool is_partial(const Deployment& deployment) {
   return deployment.is_rolling() || deployment.rollout.status == RolloutStatus::failed;
 }
@@ -147,11 +153,15 @@ bool RolloutWatch::advance(Deployment& deployment, const Look& look, Instant now
   if (rollout.is_rolling_back) return finish_return(deployment, look, now);
   bool is_changed = false, is_open = false;
   for (RolloutNode& node : rollout.nodes) {
-    if (node.step != rollout.step || node.outcome != Outcome::open) continue;
-    judge(node, deployment, look(node.id), now);
+    if (node.step > rollout.step || node.outcome == Outcome::failed) continue;
+    const NodeProgress progress = look(node.id);
+    if (node.step == rollout.step && node.outcome == Outcome::open) judge(node, deployment, progress, now);
+    if (node.outcome == Outcome::good || node.outcome == Outcome::skipped)
+      judge_again(node, deployment, progress, now);
     is_changed =
         is_changed || node.outcome == Outcome::failed;  // a success need not be saved, since it is seen again
-    is_open = is_open || node.outcome == Outcome::open;
+    is_open = is_open || (node.step == rollout.step && node.outcome == Outcome::open) ||
+              (rollout.step >= rollout.steps && awaits_report(node, progress, now));
   }
   if (rollout.count(Outcome::failed) > rollout.max_failures)
     rollout.error = failures_text(rollout);
@@ -179,6 +189,39 @@ void RolloutWatch::judge(RolloutNode& node, const Deployment& deployment, const 
   judge_report(node, deployment, progress, now);
   if (node.outcome != Outcome::open) return;
   judge_start_time(node, deployment, progress.report, now);
+}
+
+/// A node that has passed or was skipped still answers for its copy.
+///
+///  1. web-1 passes in step 1. During step 3, its copy crashes and is started again.
+///  2. web-1 reports it as failed from then on, so a new writer learns of the crash too.
+///
+/// A node that restarts or goes down says nothing about the version, unless a crash of the version would look the same.
+void RolloutWatch::judge_again(RolloutNode& node, const Deployment& deployment, const NodeProgress& progress,
+                               Instant now) {
+  const ServiceReport& report = progress.report;
+  const bool has_version = progress.has_report && report.package == deployment.rollout.package &&
+                           is_about_rollout(report, deployment);
+  if (progress.has_report) reported_[node.id] = now;
+  if (progress.has_report || progress.is_stopped()) in_process_.erase(node.id);
+  if (progress.is_stopped()) return;
+  if (has_version && report.is_in_process && !progress.is_roaming) in_process_.insert(node.id);
+  if (progress.presence == Presence::gone && node.outcome == Outcome::good && in_process_.contains(node.id))
+    return end_node(
+        node, Outcome::failed,
+        "the node went down while the new version was running in its process; see its log for the cause");
+  if (!has_version || report.state != ServiceState::failed || is_kept_from_running(report.readiness()))
+    return;
+  if (deployment.rollout.count(Outcome::failed) == 0) node.output = report.output;
+  end_node(node, Outcome::failed, report.error.empty() ? "the service is not running" : report.error);
+}
+
+/// A writer that has just taken over must hear of a crash before it ends the rollout.
+bool RolloutWatch::awaits_report(const RolloutNode& node, const NodeProgress& progress, Instant now) const {
+  if (node.outcome != Outcome::good || progress.has_report || progress.is_roaming) return false;
+  if (progress.presence != Presence::alive && progress.presence != Presence::unknown) return false;
+  const auto last = reported_.find(node.id);
+  return now - (last == reported_.end() ? since_ : last->second) <= longest_silence;
 }
 
 /// Whether a missing node counts against the version depends on when it went down.

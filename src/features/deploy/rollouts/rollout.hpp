@@ -5,6 +5,7 @@
 //   failed    more than `max_failures` nodes failed, or all that were tried: the nodes go back to what was wanted before
 //             (`may_roll_back`), step by step, and no node loses the service
 //             a node also fails if a proxy could not load its list, and later steps would stop the copies that it still uses
+//             a node of an earlier step fails if its copy crashes or fails before the rollout has ended
 //   done      if no node has tried the version, it stays on trial (trial_watch.hpp)
 //
 // All that must survive a restart is in the Deployment; another node, or the same one after a restart, continues it.
@@ -14,6 +15,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,6 +71,9 @@ class RolloutWatch {
                     Instant now);
   void judge_start_time(RolloutNode& node, const Deployment& deployment, const ServiceReport& report,
                         Instant now);
+  void judge_again(RolloutNode& node, const Deployment& deployment, const NodeProgress& progress,
+                   Instant now);
+  [[nodiscard]] bool awaits_report(const RolloutNode& node, const NodeProgress& progress, Instant now) const;
   [[nodiscard]] bool finish_return(Deployment& deployment, const Look& look, Instant now);
 
   std::string watched_;  // which rollout and step
@@ -77,6 +82,7 @@ class RolloutWatch {
   std::map<std::string, Instant> reported_;
   std::map<std::string, Instant> warmed_at_;  // a declared warm-up does not count for `longest_start`
   std::map<std::string, std::int64_t> fetch_progress_;  // nor does a download that advances
+  std::set<std::string> in_process_;  // the nodes that run the new version in their own process
 };
 
 /// False if the report is about the previous version, or about an earlier attempt with this one.

@@ -66,6 +66,7 @@ void RolloutRunner::run_rollouts(std::chrono::milliseconds fresh) {
               : "");
     return;
   }
+  const ClusterViewPtr view = node_.peers.members();
   std::vector<std::string> nodes;
   for (const Deployment& deployment : table_.snapshot().deployments) {
     if (const ReleaseRun* const run = deployment.active_release();
@@ -73,10 +74,13 @@ void RolloutRunner::run_rollouts(std::chrono::milliseconds fresh) {
       nodes.push_back(run->node);
     if (!deployment.is_rolling()) continue;
     const Rollout& rollout = deployment.rollout;
-    for (const RolloutNode& node : rollout.nodes)
-      if (node.id != node_.facts.node_id &&
-          (rollout.is_rolling_back ? node.step <= rollout.step : node.step == rollout.step))
+    for (const RolloutNode& node : rollout.nodes) {
+      if (node.id == node_.facts.node_id || node.step > rollout.step) continue;
+      // A request to a machine that is off would slow down each further step.
+      const ClusterMember* const member = view->find(node.id);
+      if (rollout.is_rolling_back || node.step == rollout.step || (member != nullptr && member->is_living()))
         nodes.push_back(node.id);
+    }
   }
   std::ranges::sort(nodes);
   nodes.erase(std::ranges::unique(nodes).begin(), nodes.end());

@@ -349,6 +349,96 @@ TEST(Rollout, another_node_goes_on_with_it) {
   EXPECT_EQ(fleet.rollout().status, RolloutStatus::done);
 }
 
+TEST(Rollout, a_crash_in_an_earlier_step_fails_it) {
+  Fleet fleet({"a", "b", "c"});
+  fleet.passes("a");
+  fleet.passes("b");
+  fleet.fails("a", "its process was ended by signal 11");
+  fleet.runs("c", "new", 10s);
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_TRUE(fleet.rollout().is_rolling_back);
+  EXPECT_NE(fleet.rollout().error.find("a: its process"), std::string::npos) << fleet.rollout().error;
+}
+
+TEST(Rollout, a_crash_on_a_node_that_was_skipped_and_has_returned_fails_it) {
+  Fleet fleet({"a", "b"});
+  fleet.nodes["a"] = {.presence = Presence::gone};
+  EXPECT_TRUE(fleet.advance());
+  fleet.nodes["a"] = {Presence::alive, true, {}};
+  fleet.fails("a", "crashed");
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_TRUE(fleet.rollout().is_rolling_back);
+}
+
+TEST(Rollout, a_new_writer_hears_from_the_earlier_steps_before_it_ends_it) {
+  for (const bool responds : {true, false}) {
+    Fleet fleet({"a", "b"});
+    fleet.passes("a");
+    fleet.watch = RolloutWatch();
+    fleet.nodes["a"] = {};
+    fleet.runs("b", "new", 10s);
+    EXPECT_FALSE(fleet.advance());
+    if (responds) fleet.nodes["a"] = {Presence::alive, true, {}};
+    fleet.fails("a", "crashed");
+    EXPECT_TRUE(fleet.advance(31s));
+    EXPECT_EQ(fleet.rollout().is_rolling_back, responds);
+  }
+}
+
+TEST(Rollout, a_restart_a_power_cut_or_a_disabled_copy_in_an_earlier_step_is_no_crash) {
+  Fleet fleet({"a", "b"});
+  fleet.passes("a");
+  NodeProgress& first = fleet.nodes["a"];
+  fleet.fails("a", "it is disabled on this node");
+  EXPECT_FALSE(fleet.advance());
+  fleet.runs("a", "new");
+  first.report.state = ServiceState::starting;
+  EXPECT_FALSE(fleet.advance());
+  first = {.presence = Presence::gone};
+  fleet.passes("b");
+  EXPECT_EQ(fleet.rollout().status, RolloutStatus::done);
+}
+
+TEST(Rollout, a_node_of_an_earlier_step_that_dies_with_the_version_in_its_process_has_failed) {
+  for (const bool has_left : {true, false}) {
+    Fleet fleet({"a", "b"});
+    fleet.passes("a");
+    fleet.nodes["a"].report.is_in_process = true;
+    EXPECT_FALSE(fleet.advance());
+    fleet.nodes["a"] = {.presence = Presence::gone, .has_left = has_left};
+    EXPECT_EQ(fleet.advance(), !has_left);
+    EXPECT_EQ(fleet.rollout().is_rolling_back, !has_left);
+  }
+}
+
+TEST(Rollout, a_rollback_of_unchanged_files_stops_when_a_copy_fails_under_the_account_of_its_node) {
+  for (const bool works : {true, false}) {
+    Fleet fleet({"a", "b", "c"});
+    fleet.deployment.before = Deployment::Before{.package = "new", .select = {}, .history = {}};
+    fleet.rollout().renews_account = true;
+    for (RolloutNode& node : fleet.rollout().nodes) node.before = "new";
+    fleet.passes("a");
+    fleet.passes("b");
+    for (const char* node : {"a", "b"}) fleet.nodes[node].report.is_changing_account = true;
+    fleet.fails("c", "permission denied");
+    EXPECT_TRUE(fleet.advance());
+    fleet.runs("c", "new", 1s);
+    fleet.nodes["c"].report.inherited_versions = {"new"};
+    EXPECT_TRUE(fleet.advance());
+    EXPECT_FALSE(fleet.advance()) << "b still has its own account";
+    fleet.nodes["b"].has_report = false;
+    EXPECT_FALSE(fleet.advance()) << "b has not said how its return went";
+    fleet.nodes["b"].has_report = true;
+    fleet.fails("b", "cannot read its data");
+    if (works) fleet.runs("b", "new", 1s);
+    fleet.nodes["b"].report.inherited_versions = {"new"};
+    EXPECT_TRUE(fleet.advance());
+    EXPECT_EQ(fleet.rollout().is_rolling_back, works);
+    EXPECT_EQ(fleet.rollout().kept_nodes, works ? std::vector<std::string>() : std::vector<std::string>{"a"});
+    EXPECT_TRUE(fleet.deployment.canaries.empty());
+  }
+}
+
 TEST(Rollout, nodes_with_one_services_folder_are_in_one_step) {
   const std::vector<RolloutNode> nodes =
       plan_steps({{"a", "f1"}, {"b", "f2"}, {"c", "f1"}, {"d", "f3"}}, {1, false});

@@ -1,0 +1,140 @@
+"""A rollout answers for all copies of its version until it ends, and a machine that boots does not run a rejected one."""
+
+import os
+import pathlib
+import signal
+import subprocess
+import unittest
+
+from testbed.network.machines import NetworkCase, cluster
+from testbed.wire import until
+
+# Each start appends "VERSION PID" to the file HOST.starts. Except for version one, it lasts for as long as HOST.hold exists.
+START = """import os, pathlib, socket, time
+home = pathlib.Path("{folder}")
+with open(home / (socket.gethostname() + ".starts"), "a") as file:
+    print("{version}", os.getpid(), file=file)
+"""
+HOLD = """while "{version}" != "one" and (home / (socket.gethostname() + ".hold")).exists():
+    time.sleep(0.1)
+"""
+SERVICE = """import asyncio
+from service_framework import BaseService
+
+class Run(BaseService):
+    async def initialize(self) -> None:
+        while "{version}" != "one" and (home / (socket.gethostname() + ".hold")).exists():
+            await asyncio.sleep(0.1)
+"""
+PROGRAM = """import http.server
+http.server.HTTPServer(("", int(os.environ["PORT"])), http.server.SimpleHTTPRequestHandler).serve_forever()
+"""
+SETTINGS = 'timeouts.start = "120s"\n'
+PROGRAM_SETTINGS = SETTINGS + '[program]\nrun = ["python3", "web.py"]\nport = "auto"\nlinger = "0s"\n'
+
+
+class RolloutCrashes(NetworkCase):
+    def setUp(self) -> None:
+        self.net = self.enterContext(cluster("ctl", "web1", "web2"))
+        self.ctl, self.first = self.net["ctl"], self.net["web1"]
+        for name in ("web1", "web2"):
+            self.file(name, "starts").touch()
+            self.file(name, "starts").chmod(0o666)
+
+    def file(self, machine: str, kind: str) -> pathlib.Path:
+        return self.net.folder / f"{machine}.{kind}"
+
+    def starts(self, machine: str) -> list[tuple[str, int]]:
+        return [(line.split()[0], int(line.split()[1])) for line in self.file(machine, "starts").read_text().splitlines()]
+
+    def logs(self) -> str:
+        return "\n\n".join(each.text()[-3000:] for each in self.net.all.values())
+
+    def deploy_words(self, version: str, is_program: bool = False) -> tuple[object, ...]:
+        (folder := self.ctl.home / "shop").mkdir(exist_ok=True)
+        source = START + (HOLD + PROGRAM if is_program else SERVICE)
+        (folder / ("web.py" if is_program else "main.py")).write_text(source.format(folder=self.net.folder, version=version))
+        (folder / "service.toml").write_text(PROGRAM_SETTINGS if is_program else SETTINGS)
+        return "deploy", folder, "--node", "web1,web2", "--batch", "1", "--healthy-for", "0s"
+
+    def begin_second_batch(self, is_program: bool = False) -> "subprocess.Popen[bytes]":
+        """Version two has passed on web1, and is starting on web2."""
+        self.ctl.run(*self.deploy_words("one", is_program))
+        self.file("web2", "hold").touch()
+        command = self.ctl.beside(*self.deploy_words("two", is_program))
+        until(lambda: self.starts("web2")[-1][0] == "two", self.logs, 60)
+        return command
+
+    def crash_first_copy(self) -> None:
+        crashed = self.starts("web1")[-1]
+        os.kill(crashed[1], signal.SIGKILL)
+        until(lambda: self.starts("web1")[-1] != crashed, self.logs, 60)
+
+    def rollout(self) -> dict:
+        return self.ctl.json("deploy", "ls", "shop")["rollout"]
+
+    def end_rollout(self) -> dict:
+        self.file("web2", "hold").unlink()
+        until(lambda: self.rollout()["status"] != "running", self.logs, 90)
+        return self.rollout()
+
+    def assert_rolled_back(self, rollout: dict) -> None:
+        self.assertEqual(rollout["status"], "rolled_back", self.logs())
+        self.assertIn("web1: ", rollout["error"])
+        self.assertEqual(self.starts("web1")[-1][0], "one")
+
+    def test_a_program_that_crashes_in_an_earlier_batch_fails_the_rollout(self) -> None:
+        command = self.begin_second_batch(is_program=True)
+        self.crash_first_copy()
+        self.assert_rolled_back(self.end_rollout())
+        self.assertEqual(command.wait(30), 7)
+
+    def test_a_service_that_crashes_while_there_is_no_writer_fails_the_rollout(self) -> None:
+        self.begin_second_batch()
+        self.ctl.stop(signal.SIGKILL)
+        self.crash_first_copy()
+        self.file("web2", "hold").unlink()
+        self.ctl.start("coordinator")
+        self.file("web2", "hold").touch()
+        self.assert_rolled_back(self.end_rollout())
+
+    def test_a_restart_of_a_node_in_an_earlier_batch_is_no_crash(self) -> None:
+        self.begin_second_batch()
+        for how in (signal.SIGTERM, signal.SIGKILL):
+            self.first.stop(how)
+            self.assertEqual(self.boot(), "two")
+        self.assertEqual(self.end_rollout()["status"], "done", self.logs())
+        self.assertEqual([version for version, _ in self.starts("web1")], ["one", "two", "two", "two"])
+
+    def switch_off(self) -> None:
+        self.first.stop()
+        until(lambda: "web1" not in self.ctl.nodes(), self.logs)
+
+    def boot(self) -> str:
+        """Starts the node of web1, and returns the first version that it starts."""
+        before = len(self.starts("web1"))
+        self.first.start("worker")
+        return until(lambda: self.starts("web1")[before:], self.logs, 30)[0][0]
+
+    def test_a_booting_machine_starts_the_current_version_or_without_an_answer_its_own(self) -> None:
+        for version in ("one", "two"):
+            self.ctl.run(*self.deploy_words(version))
+        self.switch_off()
+        rollback = self.ctl.ran("deploy", "rollback", "shop")
+        self.assertEqual(self.starts("web2")[-1][0], "one", rollback)
+        self.assertEqual(self.boot(), "one", self.logs())
+
+        self.switch_off()
+        self.ctl.ran("deploy", "rm", "shop", "--yes")
+        self.net.unplug("web1")
+        self.assertEqual(self.boot(), "one")
+
+        self.first.stop()
+        self.net.unplug("web1", out=False)
+        self.first.start("worker")
+        until(lambda: not (self.first.home / "services/shop").exists(), self.logs, 60)
+        self.assertEqual([version for version, _ in self.starts("web1")], ["one", "two", "one", "one"], self.logs())
+
+
+if __name__ == "__main__":
+    unittest.main()
