@@ -15,6 +15,7 @@ using namespace p2p;
 struct Box { int size = 1; };
 class Run : public BaseService {
  public:
+  Task<> config_changed() override { co_return; }
   SERVICE_METHOD(plain, (), public = true);
   Task<std::string> plain() { co_return std::string((co_await this_call()).caller.user); }
   SERVICE_METHOD(shared, (), public = true, cache_ttl = 600);
@@ -104,6 +105,7 @@ export default class Run extends BaseService {
   static methods = { plain: { public: true }, shared: cached, mine: { ...cached, cache_scope: 'caller' }, traced: cached,
                      nested: {}, tax: cached, count: cached };
   runs = 0;
+  config_changed() {}
   plain(_, { caller }) { return caller.user; }
   shared() { return context().caller.user; }
   mine(_, { caller }) { return caller.user; }

@@ -1,10 +1,13 @@
 """Variables in local mode: how a change reaches services, and when it is undone."""
 
 import json
+import shutil
 import time
+from typing import Any
 
 from testbed.local import node as harness
 from testbed.local.cluster_kit import ClusterCase
+from testbed.local.hosts import python_service
 from testbed.local.vars_kit import SHOP, VARS, Vars
 from testbed.wire import until
 
@@ -27,6 +30,45 @@ class Run : public BaseService {
 };
 EXPORT_SERVICE(Run)
 """
+# These read the password only at their start.
+STARTING = {"shop": python_service("""
+    async def initialize(self):
+        self.password = self.config["password"]
+
+    @method()
+    async def look(self) -> dict:
+        return {"password": self.password}
+""", toml=VARS), "native": {"service.toml": VARS, "main.cpp": """
+#include <p2p/service.hpp>
+using namespace p2p;
+class Run : public BaseService {
+ public:
+  Task<> initialize() override { password_ = config["password"]; co_return; }
+  SERVICE_METHOD(look, (), public = true);
+  Value look() { return Value{{"password", password_}}; }
+ private:
+  Value password_;
+};
+EXPORT_SERVICE(Run)
+"""}, "script": {"service.toml": VARS + 'nodejs = "node"', "main.mjs": """
+import { BaseService } from 'p2p-admin-service';
+export default class Run extends BaseService {
+  static methods = { look: { public: true } };
+  initialize() { this.password = this.config.password; }
+  look() { return { password: this.password }; }
+}
+"""}}
+CLEANER = python_service("""
+    async def initialize(self):
+        self.purge = self.config["purge"]
+
+    async def health_check(self):
+        return {"status": "unhealthy" if self.purge is False and os.path.exists(self.config["fault"]) else "healthy"}
+
+    @method()
+    async def look(self) -> dict:
+        return {"purge": self.purge}
+""")
 
 
 def vars_of(node: harness.Node) -> Vars:
@@ -105,6 +147,62 @@ class Changes(ClusterCase):
         api = vars_of(self.coordinator(port=node.port))
         self.assertIn("restarted", api.wait(path, "undone")["error"])
         api.wait_password(certificate)
+
+    def test_services_without_config_changed_are_reloaded_in_every_language_and_lose_no_call(self) -> None:
+        names = [name for name in STARTING if name != "script" or shutil.which("node")]
+        node = self.coordinator()
+        api = vars_of(node)
+        api.set("first-password", **{"for": names})
+        for name in names:
+            self.folders.put(name, STARTING[name])
+        for name in names:
+            node.wait_call(f"{name}/look", seconds=300)
+        with api.load(["local"]):
+            api.set("second-password", **{"for": names})
+        self.assertEqual([node.call(f"{name}/look")["password"] for name in names], ["second-password"] * len(names))
+
+    def test_an_upgraded_service_keeps_text_until_it_is_deployed_again_or_its_settings_are_edited(self) -> None:
+        fault = self.folders.path / "fault"
+        files = CLEANER | {"service.toml": f'vars.purge = "PURGE"\nconfig = {{ purge = true, fault = "{fault}" }}\n'}
+        (self.folders.path / "deployed").mkdir(mode=0o755)
+        for name, text in files.items():
+            harness.write(self.folders.path / "deployed" / name, text)
+        node = self.coordinator()
+
+        def run(*words: str, works: bool = True) -> str:
+            code, out, err = harness.run_program(self.folders, *words, "--coord", f"127.0.0.1:{node.port}",
+                                                 "--healthy-for", "0s" if works else "1m", seconds=180)
+            self.assertEqual(code == 0, works, out + err)
+            return str(out + err)
+
+        def received() -> list[Any]:
+            return [node.wait_call(f"{name}/look")["purge"] for name in ("deployed", "by_hand")]
+        run("var", "set", "PURGE=no", "--node", "*", "--for", "deployed,by_hand")
+        run("deploy", "deployed")
+        self.folders.put("by_hand", files)
+        self.assertEqual(received(), [False, False])
+
+        for is_upgrade in True, False:
+            node.stop()
+            if is_upgrade:
+                (self.folders.state / f"nodes/{node.port}/inherited-types").unlink()   # release 1.5.0 has no such file
+            node = self.coordinator(port=node.port)
+            self.assertEqual(received(), ["no", "no"])
+        self.assertIn("deployed gets PURGE as text", run("var", "set", "PURGE=off", "--node", "*"))
+        self.assertEqual(received(), ["off", "off"])
+
+        fault.touch()
+        run("deploy", "deployed", works=False)
+        until(lambda: received() == ["off", "off"], node.log, 60)
+        fault.unlink()
+        self.assertIn("now take the types", run("deploy", "deployed"))
+        self.assertEqual(received(), [False, "off"])
+        harness.replace(self.folders.services / "by_hand/service.toml", files["service.toml"] + "# edited\n")
+        until(lambda: received() == [False, False], node.log, 60)
+        self.assertNotIn("now take the types", run("deploy", "deployed"))
+        node.stop()
+        node = self.coordinator(port=node.port)
+        self.assertEqual(received(), [False, False])
 
 
 if __name__ == "__main__":

@@ -80,6 +80,37 @@ class Variables(CliCase):
         self.works("var", "rm", "OTHER", *ALL)
         self.assertEqual(self.works("var", "ls", "-o", "name").lines, ["HOST", "KEY"])
 
+    def test_the_secret_of_another_service_is_overwritten_only_if_that_is_accepted(self) -> None:
+        self.works("var", "set", "TOKEN", *ALL, "--for", "blog", stdin="hunter2-blog")
+        self.addCleanup(self.works, "var", "rm", "TOKEN", *ALL)
+
+        def stored() -> str:
+            return str(self.works("run", "--var", "TOKEN", "--", "echo ${TOKEN#*-}").out)
+        for words, given in (("set TOKEN", "hunter2-mail"), ("import -", "TOKEN=hunter2-mail")):
+            for option in "--yes", "--force", "--dry-run", "--accept=data:KEY":
+                done = self.cli("var", *words.split(), *ALL, "--for", "mail", option, stdin=given)
+                self.assertEqual((done.code, "repeat with --accept data:TOKEN" in done.err), (1, True), done)
+                self.assertNotIn("hunter2", repr(done))
+        self.assertIn("blog", stored())
+        self.works("var", "set", "TOKEN", *ALL, stdin="hunter2-rotated")
+        self.works("var", "set", "TOKEN", *ALL, "--for", "mail", "--accept", "data:TOKEN", stdin="hunter2-mail")
+        self.assertIn("mail", stored())
+        self.assertIn("data:TOKEN", self.works("audit", "--action", "var.set", "-o", "json").out)
+
+        with contextlib.closing(Screen(self.node.folders, "var", "set", "TOKEN", *ALL, "--for", "wiki", env=self.env)) as screen:
+            screen.wait_for("Value of TOKEN")
+            screen.type("hunter2-wiki\r")
+            screen.wait_for("This accepts data:TOKEN")
+            screen.type("y\r")
+            self.assertEqual(screen.end(), 0, screen.text)
+        self.assertIn("wiki", stored())
+
+    def test_a_rotation_that_would_miss_the_service_is_refused(self) -> None:
+        before = self.config()
+        self.assertIn("add --for shop", self.cli("var", "set", "KEY", "--node", self.node.id, stdin="hunter2-missed").err)
+        self.assertIn("exclude nothing", self.cli("var", "set", "NEW=1", *ALL, "--node", "!typo").err)
+        self.assertEqual((self.config(), self.works("var", "ls", "-o", "name").lines), (before, ["HOST", "KEY"]))
+
     def test_a_rejected_value_is_a_failure(self) -> None:
         done = self.cli("var", "set", "HOST=bad", *ALL, "-q")
         self.assertEqual((done.code, "no such database" in done.err), (7, True), done)
@@ -103,7 +134,7 @@ class Variables(CliCase):
                 self.assertEqual(self.config()["host"], "own-database")
                 entry, = (each for each in await cluster.vars(service="shop") if each.nodes == [self.node.id])
                 self.assertEqual((entry.value, entry.uses[0]["version"]), (None, change.version))
-                both = [self.node.id, "!other"]
+                both = [self.node.id, "*"]
                 (await cluster.move_vars("HOST", from_node=self.node.id, node=both, healthy_for=0)).check()
                 (await cluster.remove_vars("HOST", node=both, healthy_for=0)).check()
         asyncio.run(work())

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "hosting/settings/service_toml.hpp"
-#include "hosting/settings/vars_toml.hpp"
 
 namespace {
 
@@ -63,7 +62,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   must(settings->role >= Role::viewer && settings->role <= Role::admin);
   for (const auto& [name, words] : settings->methods) check(words);
   check(settings->build);
-  must(untyped_var_warnings(*settings).size() + settings->var_types.size() <= settings->vars.size());
+  must(settings->implied_types.size() <= settings->var_types.size() &&
+       settings->var_types.size() <= settings->vars.size());
   if (const auto& program = settings->process.program) check(*program);
   return 0;
 }

@@ -131,19 +131,24 @@ class Advice(NetworkCase):
         for option in "--dry-run", "":
             self.assertIn("pair loses SIZE on web", self.enter(f"p2p_admin label web env- {option}"))
         self.problem("variable_not_applied")
-        self.assertIn("keeps its earlier values", self.enter("p2p_admin var set KEY --node web --for pair", "second-key"))
+        printed = self.enter("p2p_admin var set KEY --node web --for pair", "second-key", code=7)
+        self.assertRegex(printed, "is stored.*keeps its earlier values")
         self.assertEqual(self.look("pair"), {"key": "first-key", "size": 1})
         self.assertIn("SIZE", self.enter("p2p_admin var set KEY --node web", "unused-key", code=7))
         self.enter("p2p_admin var set SIZE=2 --node web --for pair")
         self.assertEqual(self.look("pair"), {"key": "second-key", "size": 2})
-        self.enter("p2p_admin var set SIZE=large --node web --force", code=7)
+        self.enter("p2p_admin var set SIZE=large --node web --force", code=2)
+        self.enter("p2p_admin var set SIZE=large --label size=any --for pair")
+        self.enter("p2p_admin var rm SIZE --node web --force", code=7)
+        self.enter("p2p_admin label web size=any")
+        until(lambda: "not an integer" in self.problem("variable_not_applied")["problem"], self.problems, 60)
         self.assertIn("--plain", self.follow("variable_not_applied", "3"))
         self.ends("variable_not_applied")
         self.has("size", 3, "pair")
 
         (self.ctl.home / "pair/service.toml").write_text('vars = { key = "KEY" }\n')
         self.enter("p2p_admin deploy ./pair --node web")
-        self.enter("p2p_admin var rm SIZE --node web")
+        self.enter("p2p_admin var rm SIZE --label size=any")
         self.assertRegex(self.enter("p2p_admin deploy rollback pair --dry-run"), "pair cannot start on web .* SIZE")
 
     def test_a_secret_is_withdrawn_from_a_removed_machine_without_a_restart(self):

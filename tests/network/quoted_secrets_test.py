@@ -21,6 +21,9 @@ class Run(BaseService):
     async def initialize(self):
         self.first = self.config["password"]
 
+    async def config_changed(self):
+        pass
+
     async def health_check(self):
         return {"status": "ok", "old": {self.first: quote(self.first)}, "new": self.config["password"]}
 

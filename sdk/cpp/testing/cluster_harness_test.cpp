@@ -143,6 +143,9 @@ TEST_F(ClusterKit, variables_are_added_to_the_config_and_a_missing_one_is_named)
   EXPECT_THROW((void)config_with_vars({{"DB_HOST", "db"}, {"PURGE", "maybe"}}, folder), ServiceFailure);
   const auto start = [&] { ServiceHarness({.folder = folder}, service_class<Tally>).start(); };
   EXPECT_THAT(start, testing::ThrowsMessage<ServiceFailure>(testing::HasSubstr("DB_HOST")));
+  std::ofstream(folder + "/service.toml") << "vars = { a = 'A', b = 'B' }\nconfig = { a = true, b = [] }\n";
+  EXPECT_EQ(config_with_vars({{"A", "false"}, {"B", "[1]"}}, folder).to_json(), R"({"a":false,"b":[1]})");
+  EXPECT_THROW((void)config_with_vars({{"A", "false"}, {"B", "1"}}, folder), ServiceFailure);
 }
 
 TEST_F(ClusterKit, an_event_reaches_the_handler_that_the_settings_name) {

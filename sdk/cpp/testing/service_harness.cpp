@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <utility>
 
 #include <p2p/testing_vars.hpp>
 
@@ -45,12 +46,16 @@ Value table_in(const fs::path& folder, const std::string& name) {
   return found->to_value();
 }
 
-/// `declared`: the name of the variable, or a table with its name and type.
-Value value_of_var(const std::string& where, const Value& declared,
+/// `declared`: the name of the variable, or a table with its name and type. `in_config`: the value that it replaces, or null.
+Value value_of_var(const std::string& where, const Value& declared, const Value& in_config,
                    const std::map<std::string, std::string>& vars) {
   const Value& name = declared.is_object() ? declared["name"] : declared;
-  const Value type_name = declared.is_object() ? declared["type"] : Value("string");
-  const auto type = var_type_named(type_name.is_string() ? type_name.as_string() : "");
+  std::optional<VarType> type = implied_var_type(in_config);
+  if (declared.is_object()) {
+    const std::string type_name = declared["type"].is_string() ? declared["type"].as_string() : "";
+    const bool is_declarable = std::ranges::count(declarable_var_types, type_name) > 0;
+    type = is_declarable ? var_type_named(type_name) : std::nullopt;
+  }
   if (!type) throw ServiceFailure(where + ".type must be string, boolean, integer or number");
   if (!name.is_string() || !vars.contains(name.as_string()))
     throw ServiceFailure(
@@ -101,7 +106,8 @@ Value config_with_vars(const std::map<std::string, std::string>& vars, const std
   Value config = table_in(folder, "config");
   const Value names = table_in(folder, "vars");
   for (const auto& [key, declared] : names.as_object())
-    config.set(key, value_of_var(folder + "/service.toml: vars." + key, declared, vars));
+    config.set(
+        key, value_of_var(folder + "/service.toml: vars." + key, declared, std::as_const(config)[key], vars));
   return config;
 }
 

@@ -21,7 +21,7 @@ class Settings {
         if (given && !vars)
             return config;
         for (const [key, declared] of Object.entries(this.#table('vars')))
-            config[key] = (0, testing_vars_1.value_of_var)(`${this.#file}: vars.${key}`, declared, vars ?? {});
+            config[key] = (0, testing_vars_1.value_of_var)(`${this.#file}: vars.${key}`, declared, (0, testing_vars_1.implied_type)(this.#table('config'), key), vars ?? {});
         return config;
     }
     /** "reset" goes to all handlers of the node's own events, whose names have a colon. */

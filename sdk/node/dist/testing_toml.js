@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.read_toml = read_toml;
+exports.is_float = is_float;
 // Reads service.toml for the test kit, since Node.js has no TOML parser and this package has no dependencies.
 // It accepts a few texts that TOML forbids, such as a repeated table header; `p2p_admin lint` reports those.
 const values_1 = require("./values");
@@ -12,9 +13,15 @@ const BASIC_STRING = /"""\n?((?:[^\\]|\\[\s\S])*?"{0,2})"""|"((?:[^"\\\n]|\\.)*)
 const ESCAPE = /\\(?:[ \t]*\n[ \t\n]*|u([\da-fA-F]{4})|U(00(?:0[\da-fA-F]|10)[\da-fA-F]{4})|([\s\S]))/g;
 const ESCAPED = { b: '\b', t: '\t', n: '\n', f: '\f', r: '\r', '"': '"', '\\': '\\' };
 const NUMBER = /0x[\da-fA-F][\da-fA-F_]*|0o[0-7][0-7_]*|0b[01][01_]*|[+-]?\d[\d_]*(\.\d[\d_]*)?([eE][+-]?\d[\d_]*)?/y;
+const FLOAT = /^[+-]?[\d_]+[.eE]/;
 /** Throws a SyntaxError with the file and line. */
 function read_toml(text, file) {
     return new Reader(text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n'), file).document();
+}
+const floats = new WeakMap();
+/** Whether the member was written as a float. JavaScript cannot tell 1.0 from 1. */
+function is_float(table, key) {
+    return floats.get(table)?.has(key) ?? false;
 }
 const new_table = () => Object.create(null); // a key may be `__proto__`
 class Reader {
@@ -52,7 +59,10 @@ class Reader {
         const [parent, key] = this.place(table, this.path(/=[ \t]*/y, '='));
         if (key in parent)
             this.fail(`${key} is set twice`);
+        const start = this.at;
         parent[key] = this.value(level);
+        if (FLOAT.test(this.text.slice(start, this.at)))
+            floats.set(parent, (floats.get(parent) ?? new Set()).add(key));
     }
     path(end, shown) {
         const keys = [];

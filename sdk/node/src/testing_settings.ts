@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Rights } from './testing_rights';
 import { read_toml, type Table } from './testing_toml';
-import { value_of_var } from './testing_vars';
+import { implied_type, value_of_var } from './testing_vars';
 import type { MethodOptions, Role } from './types';
 import { is_object } from './values';
 
@@ -21,7 +21,7 @@ export class Settings {
     const config = { ...(given ?? this.#table('config')) };
     if (given && !vars) return config;
     for (const [key, declared] of Object.entries(this.#table('vars')))
-      config[key] = value_of_var(`${this.#file}: vars.${key}`, declared, vars ?? {});
+      config[key] = value_of_var(`${this.#file}: vars.${key}`, declared, implied_type(this.#table('config'), key), vars ?? {});
     return config;
   }
 

@@ -12,10 +12,18 @@ const BASIC_STRING = /"""\n?((?:[^\\]|\\[\s\S])*?"{0,2})"""|"((?:[^"\\\n]|\\.)*)
 const ESCAPE = /\\(?:[ \t]*\n[ \t\n]*|u([\da-fA-F]{4})|U(00(?:0[\da-fA-F]|10)[\da-fA-F]{4})|([\s\S]))/g;
 const ESCAPED: Record<string, string> = { b: '\b', t: '\t', n: '\n', f: '\f', r: '\r', '"': '"', '\\': '\\' };
 const NUMBER = /0x[\da-fA-F][\da-fA-F_]*|0o[0-7][0-7_]*|0b[01][01_]*|[+-]?\d[\d_]*(\.\d[\d_]*)?([eE][+-]?\d[\d_]*)?/y;
+const FLOAT = /^[+-]?[\d_]+[.eE]/;
 
 /** Throws a SyntaxError with the file and line. */
 export function read_toml(text: string, file: string): Table {
   return new Reader(text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n'), file).document();
+}
+
+const floats = new WeakMap<Table, Set<string>>();
+
+/** Whether the member was written as a float. JavaScript cannot tell 1.0 from 1. */
+export function is_float(table: Table, key: string): boolean {
+  return floats.get(table)?.has(key) ?? false;
 }
 
 const new_table = (): Table => Object.create(null); // a key may be `__proto__`
@@ -52,7 +60,9 @@ class Reader {
   private pair(table: Table, level: number): void {
     const [parent, key] = this.place(table, this.path(/=[ \t]*/y, '='));
     if (key in parent) this.fail(`${key} is set twice`);
+    const start = this.at;
     parent[key] = this.value(level);
+    if (FLOAT.test(this.text.slice(start, this.at))) floats.set(parent, (floats.get(parent) ?? new Set<string>()).add(key));
   }
 
   private path(end: RegExp, shown: string): string[] {

@@ -61,7 +61,7 @@ def _free_names_for(folder: pathlib.Path) -> None:
 
 def config_from_vars(folder: pathlib.Path, values: Mapping[str, str]) -> dict[str, Any]:
     """What `vars` of the folder's service.toml adds to the configuration."""
-    return {key: value_of_var(f'{folder / "service.toml"}: vars.{key}', declared, values)
+    return {key: value_of_var(f'{folder / "service.toml"}: vars.{key}', declared, table_in(folder, "config").get(key), values)
             for key, declared in table_in(folder, "vars").items()}
 
 

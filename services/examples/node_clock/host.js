@@ -7,7 +7,8 @@
 //   static methods                      { name: { description, public, role, params, ... } }: the callable methods
 //   name({ param = 1 }, call)           a method; with `stream: true` in its entry, an async generator
 //   initialize() cleanup()              run before the first call and after the last one; optional, like the following
-//   config_changed(config)              runs when the settings have changed; if it throws, the old ones stay
+//   config_changed(config)              runs when the settings have changed; if it throws, the old ones stay;
+//                                       without this method, the node reloads the service instead
 //   hand_over() take_over(state)        pass state from the old version to the new one when the service is reloaded
 //
 // The object has `config`, `node` (the node's response to `hello`) and `proxy`, which calls other services. Output of
@@ -194,12 +195,13 @@ function give(name, value) {
 
 async function start() {
   const methods = Object.entries(Run.methods).map(([name, options]) => ({ name, ...options }));
+  const config_changed = typeof Run.prototype.config_changed === 'function';
   const node = await request('hello', {
     protocol: 1,
     token: process.env.P2P_TOKEN,
     pid: process.pid,
     language: `node ${process.version}`,
-    service: { name: Run.SERVICE_NAME ?? path.basename(path.resolve(folder)), ...Run.info, methods },
+    service: { name: Run.SERVICE_NAME ?? path.basename(path.resolve(folder)), ...Run.info, methods, config_changed },
   });
   try {
     service = new Run();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include <p2p/error.hpp>
+
 #include "base/text/lower_case.hpp"
 #include "base/text/trimmed.hpp"
 
@@ -49,6 +51,16 @@ std::optional<Number> whole_text_as(std::string_view text) {
   return number;
 }
 
+std::optional<Value> var_document_of(VarType type, std::string_view text) {
+  try {
+    Value document = Value::from_json(text);
+    if (implied_var_type(document) != type) return std::nullopt;
+    return document;
+  } catch (const Error&) {
+    return std::nullopt;  // its message could quote a secret
+  }
+}
+
 }  // namespace
 
 std::string_view var_type_name(VarType type) { return var_type_names[static_cast<std::size_t>(type)]; }
@@ -60,14 +72,26 @@ std::optional<VarType> var_type_named(std::string_view name) {
 }
 
 std::string_view var_type_rule(VarType type) {
-  constexpr std::string_view rules[] = {"text", "a boolean (true, false, yes, no, on, off, 1 or 0)",
+  constexpr std::string_view rules[] = {"text",
+                                        "a boolean (true, false, yes, no, on, off, 1 or 0)",
                                         "an integer (such as 42 or -7, without leading zeros, below 2^53)",
-                                        "a number (such as 42, -0.5 or 1e6)"};
+                                        "a number (such as 42, -0.5 or 1e6)",
+                                        R"(an array in JSON (such as ["a", "b"]))",
+                                        R"(a table in JSON (such as {"a": 1}))"};
   return rules[static_cast<std::size_t>(type)];
+}
+
+VarType implied_var_type(const Value& in_config) {
+  if (in_config.kind() == Value::Kind::boolean) return VarType::boolean;
+  if (in_config.kind() == Value::Kind::integer) return VarType::integer;
+  if (in_config.kind() == Value::Kind::real) return VarType::number;
+  if (in_config.is_array()) return VarType::array;
+  return in_config.is_object() ? VarType::table : VarType::string;
 }
 
 std::optional<Value> typed_var_value(VarType type, std::string_view text) {
   if (type == VarType::string) return Value(text);
+  if (type == VarType::array || type == VarType::table) return var_document_of(type, text);
   text = trimmed(text, " \t\r\n");
   if (text.size() > max_typed_var_text) return std::nullopt;
   if (type == VarType::boolean) return var_boolean_of(text);

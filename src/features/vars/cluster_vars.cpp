@@ -24,6 +24,13 @@ constexpr TableSpec var_table_spec{
     .path = "/peer/vars",
     .logger = "Vars"};
 
+std::set<std::string> roaming_machines_in(const ClusterView& view) {
+  std::set<std::string> ids;
+  for (const ClusterMember& member : view.members())
+    if (member.is_roaming()) ids.insert(member.id);
+  return ids;
+}
+
 }  // namespace
 
 ClusterVars::ClusterVars(VarsContext& node, MachineVars& own)
@@ -285,7 +292,8 @@ void ClusterVars::change(const VarRequest& request, const CallerPtr& by,
         const auto now = std::chrono::floor<std::chrono::milliseconds>(node_.clock.wall()).time_since_epoch();
         start(request,
               {machines(), std::move(reports), now.count(), by->subject,
-               by->credential ? by->credential->to_value() : Value(), by->role != Role::admin},
+               by->credential ? by->credential->to_value() : Value(), by->role != Role::admin,
+               roaming_machines_in(*node_.peers.machines())},
               *differences, std::move(done));
       });
 }
@@ -296,11 +304,11 @@ void ClusterVars::start(const VarRequest& request, const VarRequest::Cluster& cl
   const auto page = std::make_shared<VarChangePage>();
   const auto edit = [&](VarTable& table) -> Result<void> {
     const VarEntries before(table.entries.begin(), table.entries.end());
-    const auto warnings = request.plan(table, cluster);
-    if (!warnings) return fail(warnings.error());
+    const Result<VarRemarks> remarks = request.plan(table, cluster);
+    if (!remarks) return fail(remarks.error());
     if (auto fits = cluster.is_by_owner ? check_owners_room(table, cluster.user) : Result<void>(); !fits)
       return fits;
-    *page = {table.changes.back(), *warnings};
+    *page = {.change = table.changes.back(), .warnings = remarks->warnings, .notes = remarks->notes};
     std::ranges::move(warn_of_owners(page->change.entries), std::back_inserter(*page->warnings));
     page->change.is_only_planned = request.is_dry_run;
     VarTable after = table;

@@ -25,6 +25,22 @@ std::string busy_var_note(const std::string& folder, const ServiceSlot* slot) {
   return slot == nullptr || slot->step.empty() ? note : note + " (step: " + slot->step + ')';
 }
 
+/// Beyond VarRollout::time_to_apply, which covers a reload with the usual limits.
+std::chrono::milliseconds extra_time_for_vars(const ServiceSettings& settings) {
+  if (settings.process.program) return longest_program_change(settings);
+  const ServiceSettings usual;
+  return settings.health.warm_up +
+         std::max(settings.start + settings.stop - usual.start - usual.stop, std::chrono::milliseconds());
+}
+
+/// Whether the copy is down for a moment when it takes other values.
+bool stops_for_vars(LiveService& running) {
+  const ServiceSettings& settings = running.settings();
+  if (settings.process.program) return settings.reload == ReloadMode::stop_first;
+  return !running.instance().has_config_changed() &&
+         (settings.reload == ReloadMode::stop_first || settings.exclusive || settings.stateful);
+}
+
 }  // namespace
 
 ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
@@ -34,13 +50,14 @@ ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
     note_owned_services();  // before the first output of a new version
     if (settings.vars.empty() && !readers_.contains(folder)) return std::nullopt;
     Reader& reader = readers_.try_emplace(folder, Reader{.touched_by = change_}).first->second;
+    keep_inherited_types(folder, settings);
     reader.service = service;
     reader.offered.vars = settings.vars;
     reader.offered.process = settings.process;
     reader.offered.role = settings.role;
     reader.offered.var_types = settings.var_types;
-    reader.offered.replaced_types = settings.replaced_types;
-    reader.extra_time = longest_program_change(settings);
+    reader.offered.implied_types = settings.implied_types;
+    reader.extra_time = extra_time_for_vars(settings);
     reader.loaded_with = mark_of(folder);
     std::optional<FailureReason> missing = fill(folder, settings);
     hide_secrets(folder, settings);
@@ -49,6 +66,11 @@ ServiceVars::ServiceVars(VarsContext& node) : node_(node) {
   };
   node.fill_for_task = std::bind_front(&ServiceVars::fill_for_task, this);
   node.check_secrets_for_owner = std::bind_front(&ServiceVars::check_secrets_for_owner, this);
+}
+
+void ServiceVars::keep_inherited_types(const std::string& folder, ServiceSettings& settings) const {
+  if (!node_.loader.keeps_text_vars(folder, settings)) return;
+  for (const auto& [key, type] : settings.implied_types) settings.var_types.erase(key);
 }
 
 /// Users know a service by its own name and by that of its folder.
@@ -94,8 +116,10 @@ Result<Value> ServiceVars::value_for(const std::string& folder, const ServiceSet
   const VarType type = settings.var_types.contains(key) ? settings.var_types.at(key) : VarType::string;
   if (std::optional<Value> value = typed_var_value(type, (*entry)->value)) return *std::move(value);
   return fail(Errc::invalid_params,
-              fmt::format("the variable {} is not {}, which vars.{} requires; set another value with `{}`",
-                          (*entry)->name, var_type_rule(type), key, var_repeat_command(**entry)));
+              fmt::format("the variable {} is not {}, which {}.{} requires; set another value with `{}`",
+                          (*entry)->name, var_type_rule(type),
+                          settings.implied_types.contains(key) ? "config" : "vars", key,
+                          var_repeat_command(**entry)));
 }
 
 std::set<std::string> ServiceVars::unfilled_keys(const std::string& folder) const {
@@ -122,6 +146,7 @@ std::optional<FailureReason> ServiceVars::fill(const std::string& folder, Servic
 /// It notes nothing about the service, whose running version may be another one.
 Result<std::vector<std::string>> ServiceVars::fill_for_task(const std::string& folder,
                                                             ServiceSettings& settings) const {
+  keep_inherited_types(folder, settings);
   if (const std::optional<FailureReason> missing = fill(folder, settings))
     return fail(Errc::unavailable, missing->message);
   std::vector<std::string> secrets;
@@ -250,17 +275,21 @@ void ServiceVars::update() {
   }
 }
 
+void ServiceVars::begin_reload(const ServiceSlot& slot, Reader& reader) {
+  reader.reload = VarReload::running;
+  reader.had_failed_update = slot.update_reason.has_value();
+  reader.refusal = "it has not been reloaded yet";
+  node_.log.info("Vars", "{}: reloading with changed variables", slot.service);
+  node_.services.request_reload(slot.folder);
+}
+
 /// A program gets every new value by a new start, and so does a service that is not running.
 bool ServiceVars::follow_reload(const ServiceSlot& slot, Reader& reader) {
   if (slot.running == nullptr || slot.running->settings().process.program) reader.reload = VarReload::none;
   if (reader.reload == VarReload::none) return false;
   if (reader.reload == VarReload::due) {
     if (ServiceSettings wanted = slot.running->settings(); fill(slot.folder, wanted)) return false;
-    reader.reload = VarReload::running;
-    reader.had_failed_update = slot.update_reason.has_value();
-    reader.refusal = "it has not been reloaded yet";
-    node_.log.info("Vars", "{}: reloading with changed variables", slot.service);
-    node_.services.request_reload(slot.folder);
+    begin_reload(slot, reader);
     return true;
   }
   if (!slot.is_idle()) return true;
@@ -285,9 +314,17 @@ void ServiceVars::update(const ServiceSlot& slot, Reader& reader) {
     reader.refusal = missing ? missing->message : "";
     return reader.tried.clear();
   }
+  const bool needs_reload = !running.process.program && !slot.running->instance().has_config_changed();
+  if (needs_reload && slot.pending) {
+    reader.refusal =
+        "it has no config_changed(), and a reload would also load the changed files that wait in its folder "
+        "(--reload allows that)";
+    return;
+  }
   // A program that has refused the value may have been started again, as a new generation.
   const std::string attempt = mark + (running.process.program ? "" : std::to_string(slot.running->number()));
   if (std::exchange(reader.tried, attempt) == attempt) return;
+  if (needs_reload) return begin_reload(slot, reader);
   reader.refusal = "it has not taken the new value yet";
   node_.log.info("Vars", "{}: applying changed variables", slot.service);
   hide_secrets(slot.folder, wanted);
@@ -312,11 +349,11 @@ std::vector<VarReport::Use> ServiceVars::uses() const {
       VarReport::Use& use =
           all.emplace_back(entry && !(*entry)->is_for(reader.service) ? folder : reader.service, name);
       if (runs && reader.versions.contains(key)) use.version = reader.versions.at(key);
-      if (settings.var_types.contains(key)) use.type = var_type_name(settings.var_types.at(key));
-      if (settings.replaced_types.contains(key))
-        use.replaces = var_type_name(settings.replaced_types.at(key));
+      if (settings.var_types.contains(key))
+        use.type = var_type_name(settings.var_types.at(key));
+      else if (settings.implied_types.contains(key))
+        use.replaces = var_type_name(settings.implied_types.at(key));
       use.is_running = runs;
-      use.is_untried = runs && !slot->running->instance().has_config_changed();
       if (!value)
         use.problem = value.error().message();
       else if (!runs)
@@ -342,7 +379,17 @@ Result<void> ServiceVars::check_changed_types(const std::string& folder) const {
   return {};
 }
 
-/// `done` gets a remark or null, or an error if the service counts against the change.
+bool ServiceVars::has_changed_values(const std::string& folder, const ServiceSettings& running) const {
+  return std::ranges::all_of(running.vars, [&](const auto& var) {
+    const auto entry = entry_for(folder, var.second);
+    if (!entry || (*entry)->version != change_) return true;
+    const Result<Value> value = value_for(folder, running, var.first);
+    return value && *value == running.config[var.first];
+  });
+}
+
+/// `done` gets a remark or null, or a conflict if the service counts against the change, or `unavailable` if it is too early
+/// to tell.
 void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
   const Reader& reader = readers_.at(folder);
   const ServiceSlot& slot = *node_.services.find_folder(folder);
@@ -350,16 +397,20 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
     return done(fail(Errc::conflict, folder + ": " + fits.error().message()));
   // A running service gets its values only as a whole, and several changes may be needed to complete them:
   //  1. The cluster is rebuilt while a program keeps running, so its machine has none of its variables.
-  //  2. The first one is set. The program still lacks the second, which is no reason to undo the first.
+  //  2. The first one is set. The program still lacks the second, which is no reason to undo the first. That change
+  //     ends as incomplete.
   //  3. The second one is set, and the program tries both.
   // A change of a value that it already had fails instead, because the old one would stay in use.
-  if (reader.has_regained_value && !unfilled_keys(folder).empty())
-    return done(Value(folder + " keeps its earlier values until it has all: " + reader.refusal));
+  if (reader.has_regained_value && !unfilled_keys(folder).empty()) {
+    const std::string remark = folder + " keeps its earlier values until it has all: " + reader.refusal;
+    if (is_trial_ || has_changed_values(folder, slot.running->settings())) return done(Value(remark));
+    return done(fail(Errc::conflict, remark));
+  }
   if (slot.running != nullptr && !reader.refusal.empty())
     return done(fail(Errc::conflict, folder + ": " + reader.refusal));
   if (slot.running == nullptr && !slot.is_idle())
     return done(Value(folder + " has not started: it must " + slot.step));
-  auto conclude = [this, folder, was_working = reader.was_working,
+  auto conclude = [this, folder, service = slot.service, was_working = reader.was_working,
                    stale = node_.services.program_listings().proxy_problem(slot.service),
                    kill = node_.services.versions().kill_since(slot.service, reader.touched_at),
                    is_trial = is_trial_, is_excused = is_trial_ || reader.lacks_value,
@@ -369,6 +420,8 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
     // The value is not at fault, so it passes its trial. The change then ends as incomplete.
     if (const std::string remark = folder + " works, but " + stale; works)
       return done(is_trial ? Result<Value>(remark) : fail(Errc::conflict, remark));
+    if (was_working && node_.health.is_warming_up(service))
+      return done(fail(Errc::unavailable, folder + " is warming up"));
     const SecretScope secrets(folder);
     const std::string text = folder + (was_working ? " no longer works: " : " still does not work: ") +
                              first_line(node_.log.masked(works.error().message()));
@@ -404,9 +457,10 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
                    .is_about_service = true});
   const bool stops_first = std::ranges::any_of(touched, [this](const std::string& folder) {
     const auto& running = node_.services.find_folder(folder)->running;
-    return running != nullptr && running->settings().process.program &&
-           running->settings().reload == ReloadMode::stop_first;
+    return running != nullptr && stops_for_vars(*running);
   });
+  std::chrono::milliseconds extra_time{};
+  for (const std::string& folder : touched) extra_time = std::max(extra_time, readers_.at(folder).extra_time);
   std::string proxy_failure;
   for (const std::string& folder : touched)
     if (const ServiceSlot& slot = *node_.services.find_folder(folder);
@@ -416,11 +470,14 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
   fan_out(
       node_.loop, std::move(touched), {.batch = {100, true}},
       [this](std::size_t, const std::string& folder, NodeDone reply) { judge_one(folder, std::move(reply)); },
-      [stops_first, proxy_failure, done = std::move(done)](const std::vector<FanOutRow>& rows) {
+      [stops_first, extra_time, proxy_failure, done = std::move(done)](const std::vector<FanOutRow>& rows) {
         std::vector<std::string> remarks;
         for (const FanOutRow& row : rows) {
           if (row.error)
-            return done({.kind = Kind::failed, .note = row.error->message(), .is_about_service = true});
+            return done({.kind = row.error->code() == Errc::unavailable ? Kind::busy : Kind::failed,
+                         .note = row.error->message(),
+                         .extra_time = extra_time,
+                         .is_about_service = true});
           if (row.result.is_string()) remarks.push_back(row.result.as_string());
         }
         done({.kind = Kind::fine,

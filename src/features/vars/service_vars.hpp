@@ -1,5 +1,7 @@
 // ServiceVars: keeps the `config` of this node's services in step with the machine's variables, and judges the result.
 //
+// A service takes new values in its config_changed(). One without that function is reloaded, and a program is started again.
+//
 // A service counts against a change if it refuses the value, or if it worked before and does not now. One that was already
 // broken does not undo it, since it may need several changes, but leaves it incomplete. A variable that the service lacked
 // before the change does not count.
@@ -68,6 +70,10 @@ class ServiceVars {
   void update(const ServiceSlot& slot, Reader& reader);
   /// Returns whether a reload decides about the values, so that config_changed() must not get them.
   [[nodiscard]] bool follow_reload(const ServiceSlot& slot, Reader& reader);
+  void begin_reload(const ServiceSlot& slot, Reader& reader);
+  void keep_inherited_types(const std::string& folder, ServiceSettings& settings) const;
+  /// Whether the running version has all of its values that the latest change has set.
+  [[nodiscard]] bool has_changed_values(const std::string& folder, const ServiceSettings& running) const;
   [[nodiscard]] Result<void> check_changed_types(const std::string& folder) const;
   [[nodiscard]] bool is_busy(const std::string& folder) const;
   void judge_one(const std::string& folder, NodeDone done);

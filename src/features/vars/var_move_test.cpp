@@ -24,7 +24,9 @@ class VarMoves : public ::testing::Test {
   }
   Result<std::vector<std::string>> plan(const char* body) {
     const auto request = from_request<VarRequest>(Value::from_json(body));
-    return request ? request->plan(table, cluster) : fail(request.error());
+    const Result<VarRemarks> remarks = request ? request->plan(table, cluster) : fail(request.error());
+    if (!remarks) return fail(remarks.error());
+    return remarks->warnings;
   }
   void end(const std::string& error) {
     table.decide(error);

@@ -4,10 +4,12 @@
 #include <fmt/format.h>
 
 #include "base/json/json.hpp"
+#include "bridge/selector_checks.hpp"
 #include "model/definition_digest.hpp"
 #include "model/value_text.hpp"
 #include "vars/var_commands.hpp"
 #include "vars/var_losses.hpp"
+#include "vars/var_readers.hpp"
 #include "vars/var_request.hpp"
 #include "vars/var_warnings.hpp"
 
@@ -102,14 +104,47 @@ VarEntries without_kept_secrecy(VarEntries changed, const VarRequest& request) {
   return changed;
 }
 
-/// An entry has one value, so setting it for another service would destroy that of the first.
-Result<void> check_var_services(const VarEntry& entry, const VarEntry& old) {
-  for (const std::string& service : old.services)
-    if (!old.is_removed && !entry.is_removed && !entry.is_for(service))
-      return fail(Errc::conflict, fmt::format("{0} is set for {1}, which would lose its value; use another "
-                                              "name, add {1} to --for to share the new value, or add --force",
-                                              entry.key(), service));
-  return {};
+/// An entry has one value, so setting it for another service would destroy that of the first. Nobody can look up a secret
+/// to set it again, so that is a risk.
+Result<void> check_var_services(const VarRequest& request, const VarEntry& entry, const VarEntry& old,
+                                Risks& risks) {
+  if (old.is_removed || entry.is_removed) return {};
+  std::vector<std::string> omitted = old.services;
+  std::erase_if(omitted, [&entry](const std::string& service) { return entry.is_for(service); });
+  if (omitted.empty()) return {};
+  if (old.is_secret && !request.keeps(entry.name)) {
+    risks.push_back({Risk::Kind::data, entry.name,
+                     fmt::format("{} is a secret of {}, which --for omits, and would be overwritten (another "
+                                 "name would leave it alone)",
+                                 old.key(), names_text(omitted))});
+    return {};
+  }
+  if (request.is_forced || request.replaces_services) return {};
+  return fail(Errc::conflict, fmt::format("{0} is set for {1}, which would lose its value; use another "
+                                          "name, add {1} to --for to share the new value, or add --force",
+                                          entry.key(), omitted.front()));
+}
+
+/// A mistyped exclusion would give the value to the very machine that must not get it. One that is stored stays valid after
+/// its machine has been removed.
+Result<void> check_var_exclusions(const Selection& selection, const VarEntries& known,
+                                  const VarRequest::Cluster& cluster) {
+  if (std::ranges::none_of(selection.nodes, [](const std::string& term) { return term.starts_with('!'); }))
+    return {};
+  NodeSelector stored;
+  for (const VarEntry& entry : known)
+    std::ranges::copy(entry.selection.nodes, std::back_inserter(stored.nodes));
+  NodeRows rows(cluster.machines.size());
+  for (std::size_t at = 0; at < rows.size(); ++at) rows[at].id = cluster.machines[at].id;
+  return check_exclusions({.nodes = selection.nodes}, rows, stored);
+}
+
+/// Release 1.5.0 reloads a service without config_changed() only if the entry says so.
+void reload_on_earlier_release(VarEntries& changed, const std::vector<ChangedVarUse>& uses) {
+  for (const ChangedVarUse& each : uses) {
+    if (!each.use.is_untried || !each.has_new_value) continue;
+    for (VarEntry& entry : changed) entry.reloads = entry.reloads || entry.name == each.use.name;
+  }
 }
 
 /// Removes the skipped row that `entry` replaces, and returns whether there was one. With `by_name`, a removal takes all those of
@@ -171,7 +206,7 @@ void append_var_change(VarTable& table, VarChange change) {
 
 }  // namespace
 
-Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster& cluster) const {
+Result<VarRemarks> VarRequest::plan(VarTable& table, const Cluster& cluster) const {
   if (const VarChange* const other = table.running())
     return fail(Errc::conflict,
                 fmt::format("{} is still changing {}; wait for that, or undo it with `p2p_admin var cancel`",
@@ -188,8 +223,9 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
     stamp = std::max(stamp, report ? report->newest_stamp + 1 : 0);
   VarTable after{.entries = table.entries};
   std::vector<std::string> warnings;
-  bool is_for_services = false;
+  bool is_for_services = false, is_any_lost = false;
   VarEntries removals;
+  Risks risks;
   for (VarEntry entry : entries) {
     const Result<const VarEntry*> moved = source_of(entry, table.entries);
     if (!moved) return fail(moved.error());
@@ -218,8 +254,10 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
                                               "who receives the new value, or remove the entry first",
                                               entry.key(), old.set_by, names_text(old.services)));
     if (!services && !old.is_removed) entry.services = old.services;
-    if (auto valid = check_var_services(entry, old); !valid && !is_forced && !replaces_services)
-      return fail(valid.error());
+    if (auto valid = check_var_services(*this, entry, old, risks); !valid) return fail(valid.error());
+    if (!services && !is_forced && !entry.is_removed && (found == nullptr || old.is_removed))
+      if (auto valid = check_no_reader_missed(entry, cluster); !valid) return fail(valid.error());
+    is_any_lost = is_any_lost || is_lost;
     is_for_services =
         is_for_services || is_lost || !entry.services.empty() || (!old.is_removed && !old.services.empty());
     entry.version = change.id;
@@ -239,26 +277,34 @@ Result<std::vector<std::string>> VarRequest::plan(VarTable& table, const Cluster
       json::dump(stored_vars(after.entries)).size() > VarTable::max_entry_bytes)
     return fail(Errc::too_large,
                 "all variables together would exceed 1 MiB; remove those that you no longer need");
+  if (auto valid = is_any_lost ? Result<void>() : check_var_exclusions(selection, known, cluster); !valid)
+    return fail(valid.error());
+  const std::vector<ChangedVarUse> uses = changed_var_uses(table, after, cluster);
+  if (auto valid = check_var_types(uses); !valid) return fail(valid.error());
+  if (auto accepted = accept.check(risks); !accepted) return fail(accepted.error());
+  reload_on_earlier_release(change.entries, uses);
   const std::vector<Selection> selections = selections_in(table.entries);
   VarLosses losses;
   for (const RuleMachine& machine : cluster.machines) {
     if (machine.is_older || !any_selects(selections, machine)) continue;
     if (is_for_services)
-      change.machines.push_back({machine.id, may_read_vars(machine.id, entries, cluster.reports)});
+      change.machines.push_back({.id = machine.id,
+                                 .is_reader = may_read_vars(machine.id, entries, cluster.reports),
+                                 .is_roaming = cluster.roaming.contains(machine.id)});
     losses.add(machine.id, table.entries_on(machine), after.entries_on(machine), cluster.reports);
   }
   std::ranges::move(losses.warnings(), std::back_inserter(warnings));
   const auto readers = std::ranges::count(change.machines, true, &VarChange::Machine::is_reader);
   change.batch = batch.value_or(batch_for_null).resolve(static_cast<std::size_t>(readers), 1);
-  std::ranges::move(var_warnings(without_kept_secrecy(change.entries, *this), after, cluster),
-                    std::back_inserter(warnings));
+  VarRemarks remarks = var_remarks(without_kept_secrecy(change.entries, *this), after, uses, cluster);
+  std::ranges::move(remarks.warnings, std::back_inserter(warnings));
   std::ranges::move(removals, std::back_inserter(change.entries));
   if (!table.changes.skipped.empty())
     warnings.emplace_back("this drops the record of an earlier change that this release cannot read");
   append_var_change(table, std::move(change));
   if (is_forced) table.entries.skipped = after.entries.skipped;
   if (is_forced || !is_for_services) table.decide({});
-  return warnings;
+  return VarRemarks{std::move(warnings), std::move(remarks.notes)};
 }
 
 }  // namespace p2p

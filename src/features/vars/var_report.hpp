@@ -15,10 +15,12 @@ struct VarReport {
     std::string service{}, name{};
     std::int64_t version = 0;  ///< with which the service runs; 0: none
     std::string problem{};     ///< why that is not the current one
-    std::string type{};        ///< the type that the service declares
-    std::string replaces{};    ///< without one: the type of the boolean or number in its `[config]`
-    bool is_untried = false;   ///< the service runs, and has no config_changed()
-    bool is_running = false;   ///< release 1.4.0 does not say
+    std::string type{};        ///< the type in which the service gets it; empty for text
+    std::string
+        replaces{};  ///< of a service that has inherited text: the type of the value in its `[config]`
+    bool is_untried =
+        false;  ///< from release 1.5.0: it has no config_changed(), and is not reloaded for that
+    bool is_running = false;  ///< release 1.4.0 does not say
     static const DocumentType document;
   };
 

@@ -50,15 +50,18 @@ constexpr std::array var_request_fields{
         .matching(&is_service_name, "the names of at most 64 services")
         .flag("--for")
         .omit_empty(),
-    field<&VarRequest::replaces_services>("replace_for",
-                                          "Lets `for` leave out services that an entry has, without `force`")
+    field<&VarRequest::replaces_services>(
+        "replace_for", "Lets `for` leave out services that an entry has, unless a secret is overwritten")
         .omit_empty(),
     field<&VarRequest::batch>(
         "batch", "Machines per batch, as a number or a percentage; 25% if omitted, and 64 if null"),
     field<&VarRequest::healthy_for>("healthy_for_ms", "How long a batch must stay healthy; 5000 if omitted")
         .range(0s, 1h),
     field<&VarRequest::is_forced>("force", "Changes all machines at once, and is not undone"),
-    field<&VarRequest::reloads>("reload", "Reloads the services, so that their start tries the values")
+    field<&VarRequest::reloads>("reload", "Reloads the services, even if they have config_changed()")
+        .omit_empty(),
+    field<&VarRequest::accept>("accept",
+                               "`data:NAME` overwrites a secret although `for` omits one of its services")
         .omit_empty(),
     field<&VarRequest::is_dry_run>("dry_run")};
 
@@ -92,6 +95,7 @@ Result<void> check_var_entries(const VarEntries& entries) {
 Value shared_var_members(VarRequest request) {
   request.set.clear();
   request.keep.clear();
+  request.accept = {};
   if (request.services) request.services->clear();
   return to_request(request);
 }
@@ -144,7 +148,7 @@ Result<VarRequest> VarRequest::joined(const std::vector<VarRequest>& parts) {
   whole.keep.clear();
   for (const VarRequest& part : parts) {
     if (shared_var_members(part) != shared)
-      return invalid_var("the parts of a batch may differ only in set, keep and the services in for");
+      return invalid_var("the parts of a batch may differ only in set, keep, accept and the services in for");
     std::vector<std::string_view> digests;
     for (const auto digest : std::views::split(part.if_match, ','))
       digests.emplace_back(digest.begin(), digest.end());
@@ -154,6 +158,7 @@ Result<VarRequest> VarRequest::joined(const std::vector<VarRequest>& parts) {
       if (!all.try_emplace(part.entries[i].name, &part.entries[i], digests[i]).second)
         return invalid_var(part.entries[i].name + " is given twice");
     whole.keep.insert(whole.keep.end(), part.keep.begin(), part.keep.end());
+    whole.accept.add(part.accept);
   }
   if (all.size() > max_joined_entries)
     return invalid_var(fmt::format("a batch can have at most {} variables", max_joined_entries));

@@ -3,10 +3,19 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <set>
+
 #include "model/batch.hpp"
+#include "model/risk.hpp"
 #include "vars/var_report.hpp"
 
 namespace p2p {
+
+/// What a user should know about a change that is not refused. None quotes a value.
+struct VarRemarks {
+  std::vector<std::string> warnings{};  ///< harm may follow
+  std::vector<std::string> notes{};
+};
 
 struct VarRequest {
   static constexpr std::size_t max_entries = 500, max_joined_entries = 5'000;
@@ -29,6 +38,7 @@ struct VarRequest {
   std::optional<Batch> batch = Batch{.number = 25, .percent = true};
   std::chrono::milliseconds healthy_for{5'000};
   bool is_forced = false, is_dry_run = false, reloads = false, replaces_services = false;
+  Acceptance accept{};
   VarEntries entries{};    ///< `validate` makes at least one
   std::string if_match{};  ///< from the query: a digest for each of `entries`, separated by commas
 
@@ -42,7 +52,7 @@ struct VarRequest {
   [[nodiscard]] std::vector<Selection> selections_in(const VarEntries& stored) const;
   /// In the form of `if_match`.
   [[nodiscard]] std::string digests_in(const VarTable& table) const;
-  /// One change for the parts of a batch. They only `set` and `keep` different names, have `if_match`, and are alike but for `for`.
+  /// One change for the parts of a batch. They only `set` and `keep` different names, have `if_match`, and are alike but for `for` and `accept`.
   [[nodiscard]] static Result<VarRequest> joined(const std::vector<VarRequest>& parts);
   static const DocumentType document;
 
@@ -53,9 +63,10 @@ struct VarRequest {
     std::string user{};
     Value credential{};
     bool is_by_owner = false;
+    std::set<std::string> roaming{};  ///< of `machines`
   };
-  /// Adds the change to `table`, and returns warnings for the user.
-  [[nodiscard]] Result<std::vector<std::string>> plan(VarTable& table, const Cluster& cluster) const;
+  /// Adds the change to `table`.
+  [[nodiscard]] Result<VarRemarks> plan(VarTable& table, const Cluster& cluster) const;
 };
 
 [[nodiscard]] bool any_selects(const std::vector<Selection>& selections, const RuleMachine& machine);

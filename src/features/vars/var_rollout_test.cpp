@@ -21,8 +21,7 @@ struct VarWorld {
       cluster.reports.emplace(cluster.machines.back().id, VarReport{.uses = {{"shop", "KEY"}}});
     }
   }
-  Result<std::vector<std::string>> set(const std::string& value, const char* options,
-                                       bool is_secret = false) {
+  Result<VarRemarks> set(const std::string& value, const char* options, bool is_secret = false) {
     const auto request = from_request<VarRequest>(Value::from_json(options).set(
         "set", Value::array({{{"name", "KEY"}, {"value", value}, {"secret", is_secret}}})));
     ++table.version;
@@ -94,10 +93,78 @@ TEST(Vars, a_value_for_another_service_does_not_replace_that_of_the_first) {
   EXPECT_TRUE(world.set("both", R"({"nodes": ["*"], "for": ["billing", "shop"]})"));
 }
 
-TEST(Vars, unread_values_and_secret_words_get_a_warning) {
-  EXPECT_TRUE(VarWorld().set("hunter2", R"({"nodes": ["*"], "for": ["shop"]})", true)->empty());
-  EXPECT_TRUE(VarWorld().set("x", R"({"nodes": ["*"], "for": ["shpo"]})")->at(0).contains("no running"));
-  EXPECT_TRUE(VarWorld().set("true", R"({"nodes": ["*"]})", true)->at(0).contains("--plain"));
+TEST(Vars, overwriting_the_secret_of_a_service_that_for_omits_is_a_risk_even_with_force) {
+  VarWorld world(0);
+  ASSERT_TRUE(world.set("hunter1", R"({"nodes": ["*"], "for": ["blog", "shop"], "force": true})", true));
+  for (const std::string more :
+       {R"("force": true)", R"("replace_for": true)", R"("accept": ["data:OTHER", "outage"])"}) {
+    const auto refused =
+        world.set("hunter2", (R"({"nodes": ["*"], "for": ["shop"], )" + more + '}').c_str(), true);
+    ASSERT_FALSE(refused) << more;
+    EXPECT_EQ(refused_risks(refused.error()).at(0).name(), "data:KEY");
+  }
+  EXPECT_EQ(world.table.entries[0].value, "hunter1");
+  EXPECT_TRUE(world.set("hunter3", R"({"nodes": ["*"], "force": true})", true));
+  EXPECT_TRUE(
+      world.set("hunter4", R"({"nodes": ["*"], "for": ["blog", "mail", "shop"], "force": true})", true));
+  EXPECT_TRUE(world.set("hunter5", R"({"nodes": ["*"], "for": ["mail"], "accept": ["data:KEY"]})", true));
+}
+
+TEST(Vars, a_value_that_does_not_fit_a_reader_is_refused_unless_another_entry_hides_it) {
+  VarWorld world(1);
+  world.cluster.reports.at("web-0")->uses[0].type = "boolean";
+  const char* const all = R"({"nodes": ["*"], "for": ["shop"], "force": true})";
+  EXPECT_EQ(world.set("maybe", all).error().code(), Errc::invalid_params);
+  ASSERT_TRUE(world.set("no", R"({"nodes": ["web-0"], "for": ["shop"]})"));
+  world.table.decide({});
+  world.table.changes.clear();
+  ASSERT_TRUE(world.set("maybe", all));
+  world.table.changes.clear();
+  const auto removal =
+      from_request<VarRequest>(Value::from_json(R"({"nodes": ["web-0"], "remove": ["KEY"]})"));
+  EXPECT_EQ(removal->plan(world.table, world.cluster).error().code(), Errc::invalid_params);
+}
+
+TEST(Vars, a_machine_of_release_1_5_0_is_told_to_reload_a_service_without_config_changed) {
+  for (const bool is_untried : {false, true}) {
+    VarWorld world;
+    world.cluster.reports.at("web-1")->uses[0].is_untried = is_untried;
+    ASSERT_TRUE(world.set("new", R"({"nodes": ["*"], "for": ["shop"]})"));
+    EXPECT_EQ(world.table.changes.back().entries.at(0).reloads, is_untried);
+  }
+}
+
+TEST(Vars, a_new_entry_that_misses_a_running_reader_or_excludes_nothing_is_refused) {
+  VarWorld world;
+  world.cluster.reports.at("web-1")->uses[0].is_running = true;
+  EXPECT_EQ(world.set("x", R"({"nodes": ["web-1"]})").error().code(), Errc::conflict);
+  EXPECT_TRUE(world.set("x", R"({"nodes": ["web-1"], "for": []})"));
+  EXPECT_EQ(world.set("x", R"({"nodes": ["*", "!web1"]})").error().code(), Errc::conflict);
+  EXPECT_EQ(world.set("x", R"({"nodes": ["*", "!web1"], "for": []})").error().code(), Errc::invalid_params);
+  ASSERT_TRUE(world.set("x", R"({"nodes": ["*", "!web-1"]})"));
+  world.cluster.machines.pop_back();
+  EXPECT_TRUE(world.set("y", R"({"nodes": ["*", "!web-1"]})"));
+}
+
+TEST(VarRollout, a_machine_that_is_off_leaves_the_change_incomplete_unless_it_roams) {
+  for (const bool roams : {false, true}) {
+    VarWorld world;
+    if (roams) world.cluster.roaming = {"web-1"};
+    ASSERT_TRUE(world.set("new", R"({"nodes": ["*"], "for": ["shop"], "force": true})"));
+    world.table = *parse_table<VarTable>(serialise_table(world.table));
+    const auto look = [](const std::string& id) {
+      return VarProgress{id == "web-1" ? VarProgress::Kind::off : VarProgress::Kind::fine};
+    };
+    ASSERT_TRUE(VarRollout().advance(world.table, look, {}));
+    EXPECT_EQ(world.table.changes.back().status(), (roams ? "done" : "incomplete"));
+  }
+}
+
+TEST(Vars, unread_values_and_secret_words_get_a_note) {
+  EXPECT_TRUE(VarWorld().set("hunter2", R"({"nodes": ["*"], "for": ["shop"]})", true)->notes.empty());
+  EXPECT_TRUE(
+      VarWorld().set("x", R"({"nodes": ["*"], "for": ["shpo"]})")->notes.at(0).contains("no running"));
+  EXPECT_TRUE(VarWorld().set("true", R"({"nodes": ["*"]})", true)->notes.at(0).contains("--plain"));
   EXPECT_FALSE(VarWorld().set("x", R"({"nodes": ["*"], "remove": ["OTHER"]})"));
 }
 
@@ -110,7 +177,7 @@ TEST(Vars, a_service_that_lacks_or_would_lose_a_value_is_explained) {
                   .contains("add shop to --for"));
   world.table.entries.front().services = {"shop"};
   const auto removal = from_request<VarRequest>(Value::from_json(R"({"nodes": ["*"], "remove": ["KEY"]})"));
-  EXPECT_TRUE(removal->plan(world.table, world.cluster)->at(0).contains("still needs KEY"));
+  EXPECT_TRUE(removal->plan(world.table, world.cluster)->warnings.at(0).contains("still needs KEY"));
 }
 
 /// A step by a writer that knows only the stored table.

@@ -27,7 +27,12 @@ void list_vars(ClusterVars& vars, ApiContext& api, const Request& request, HttpE
               document_responder<VarListing>(api, request, exchange));
 }
 
+void note_accepted_var_risks(const VarRequest& request, AuditEvent& event) {
+  if (!request.accept.empty()) event.params.set("accept", request.accept.to_value());
+}
+
 Result<void> name_var_action(const VarRequest& request, ChangeCall& call) {
+  note_accepted_var_risks(request, call.event);
   if (!request.remove.empty()) call.event.action = "var.remove";
   if (!request.move.empty() && request.set.empty()) call.event.action = "var.move";
   return {};
@@ -54,6 +59,7 @@ Result<BatchStart> read_var_batch(ClusterVars* vars, BatchParts parts, ChangeCal
     request->if_match = part.if_match;
     part.event.action = "var.set";
     part.event.object = request->audit_object();
+    note_accepted_var_risks(*request, part.event);
     for (const VarEntry& entry : request->entries) part.objects.push_back("variable " + entry.key());
     requests.push_back(*std::move(request));
   }
@@ -109,7 +115,7 @@ std::vector<Route> var_routes(ClusterVars& vars) {
       batch_route(
         {.verb = "POST", .pattern = "/batch/vars", .policy = manage_vars, .needs_writer = true,
          .doc = {.id = "changeManyVariables", .tag = "Administration", .summary = "Set variables of different services in one change",
-                 .description = "The parts are requests to `/vars` that differ only in `set`, `keep` and `for`.",
+                 .description = "The parts are requests to `/vars` that differ only in `set`, `keep`, `for` and `accept`.",
                  .example = R"({"parts": [{"path": "/vars", "if_match": "absent", "body": {"set": [{"name": "DB_PORT", "value": "5432", "secret": false}], "labels": ["env=prod"], "for": ["shop"]}}]})",
                  .response_type = &VarChangePage::document, .errors = {Errc::not_found, Errc::conflict, Errc::too_large}}},
         std::bind_front(&read_var_batch, &vars)),

@@ -27,7 +27,9 @@ constexpr std::array var_machine_fields{
         "waiting|trying|passed|settling|applied|restored|untouched|failed|offline"),
     field<&VarChange::Machine::note>("note").required(),
     field<&VarChange::Machine::instance>("instance").required(),
-    field<&VarChange::Machine::stops_first>("stops_first").omit_empty().only_in_storage()};
+    field<&VarChange::Machine::stops_first>("stops_first").omit_empty().only_in_storage(),
+    field<&VarChange::Machine::is_roaming>("roaming", "The change is `done` although this machine is off")
+        .omit_empty()};
 
 constexpr std::array var_change_fields{
     field<&VarChange::id>("change_id").required(),
@@ -45,7 +47,9 @@ constexpr std::array var_change_fields{
     field<&VarChange::credential>("credential").only_in_storage()};
 
 constexpr std::array var_change_page_fields{
-    embedded<&VarChangePage::change>(), field<&VarChangePage::warnings>("warnings").omit_empty(),
+    embedded<&VarChangePage::change>(),
+    field<&VarChangePage::warnings>("warnings").omit_empty(),
+    field<&VarChangePage::notes>("notes", "When it starts: remarks that describe no harm").omit_empty(),
     field<&VarChangePage::stalled>("stalled", "Why it cannot continue at present").omit_empty(),
     field<&VarChangePage::waits_for>("waits_for",
                                      "A machine that needs more than a few seconds, and what it is doing")
@@ -89,8 +93,10 @@ std::string_view VarChange::status() const {
   if (is_only_planned) return "planned";
   if (phase != Phase::ended) return "running";
   if (!error.empty()) return "undone";
-  return std::ranges::count(machines, State::applied, &Machine::state) == std::ssize(machines) ? "done"
-                                                                                               : "incomplete";
+  const auto is_done = [](const Machine& machine) {
+    return machine.state == State::applied || (machine.state == State::offline && machine.is_roaming);
+  };
+  return std::ranges::all_of(machines, is_done) ? "done" : "incomplete";
 }
 
 const VarChange* VarTable::running() const {

@@ -28,6 +28,7 @@ struct VarChange {
     std::string note{};
     std::string instance{};    ///< of its node when its batch began
     bool stops_first = false;  ///< as in VarProgress
+    bool is_roaming = false;   ///< the change is done without it if it is off
     UnknownMembers unknown{};
     static const DocumentType document;
   };
@@ -59,6 +60,7 @@ struct VarChangePage {
   std::optional<std::string> stalled{};
   std::string waits_for{};
   std::string digest{};
+  std::vector<std::string> notes{};
   static const DocumentType document;
 };
 

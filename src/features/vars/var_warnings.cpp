@@ -48,50 +48,22 @@ std::optional<std::string> blank_secret_warning(const VarEntry& entry) {
   return std::nullopt;
 }
 
-/// `chosen` is what the service will read after the change of `changed`; another entry after a removal.
-void add_var_use_warnings(const VarReport::Use& use, const VarEntry& changed, const VarEntry& chosen,
-                          std::set<std::string>& warnings) {
-  if (const auto type = var_type_named(use.type); type && !typed_var_value(*type, chosen.value)) {
-    warnings.insert(
-        fmt::format("{} will reject {}, because it is not {}", use.service, use.name, var_type_rule(*type)));
-    return;
-  }
-  if (const auto type = var_type_named(use.replaces))
-    warnings.insert(fmt::format(
-        R"({0} receives {1} as text, in place of the {2} in its [config]; write {{ name = "{1}", type = "{2}" }} in `vars` of its service.toml)",
-        use.service, use.name, var_type_name(*type)));
-  if (use.is_untried && !changed.reloads)
-    warnings.insert(
-        fmt::format("{} has no config_changed(), so it cannot try {}, and keeps the old value if it reads "
-                    "that only at its start; "
-                    "to try it, set it with --reload",
-                    use.service, use.name));
-}
-
-/// What the services that read the changed entries make of them.
-std::set<std::string> var_use_warnings(const VarEntries& changed, const VarTable& after,
-                                       const VarRequest::Cluster& cluster) {
+std::set<std::string> inherited_text_warnings(const std::vector<ChangedVarUse>& uses) {
   std::set<std::string> warnings;
-  for (const RuleMachine& machine : cluster.machines) {
-    const auto report = cluster.reports.find(machine.id);
-    if (report == cluster.reports.end() || !report->second || !changed.front().selection.selects(machine))
-      continue;
-    const VarEntries own = after.entries_on(machine);
-    for (const VarReport::Use& use : report->second->uses) {
-      const auto entry = std::ranges::find(changed, use.name, &VarEntry::name);
-      const auto chosen = choose_var(own, machine.id, use.name, use.service);
-      if (entry != changed.end() && chosen && (entry->is_removed || (*chosen)->version == entry->version))
-        add_var_use_warnings(use, *entry, **chosen, warnings);
-    }
-  }
+  for (const ChangedVarUse& each : uses)
+    if (const auto type = var_type_named(each.use.replaces))
+      warnings.insert(
+          fmt::format("{} gets {} as text, as in release 1.5.0, although its [config] has the type {}; "
+                      "upgrade its machine if necessary, and deploy it again",
+                      each.use.service, each.use.name, var_type_name(*type)));
   return warnings;
 }
 
 }  // namespace
 
-std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable& after,
-                                      const VarRequest::Cluster& cluster) {
-  std::map<std::string, std::vector<std::string>> machines;  // by finding
+VarRemarks var_remarks(const VarEntries& changed, const VarTable& after,
+                       const std::vector<ChangedVarUse>& uses, const VarRequest::Cluster& cluster) {
+  std::map<std::string, std::vector<std::string>> machines, noted;  // by finding
   bool selects_any = false;
   for (const RuleMachine& machine : cluster.machines) {
     if (!changed.front().selection.selects(machine)) continue;
@@ -104,12 +76,12 @@ std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable&
       if (!chosen && chosen.error().code() == Errc::conflict)
         machines[entry.name + " is ambiguous"].push_back(machine.id);
       if (chosen && !entry.is_removed && (*chosen)->version != entry.version)
-        machines[(*chosen)->key() + " takes precedence"].push_back(machine.id);
+        noted[(*chosen)->key() + " takes precedence"].push_back(machine.id);
       if (!entry.is_removed && entry.services.empty() && may_read_vars(machine.id, {entry}, cluster.reports))
-        machines["without --for, this " + entry.name + " does not reach the services"].push_back(machine.id);
+        noted["without --for, this " + entry.name + " does not reach the services"].push_back(machine.id);
     }
   }
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings, notes;
   for (const VarEntry& entry : changed)
     if (entry.is_secret && !entry.is_removed && !SecretMask().add(entry.value))
       warnings.push_back(fmt::format(
@@ -118,7 +90,7 @@ std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable&
   for (const VarEntry& entry : changed)
     if (auto warning = entry.is_secret ? blank_secret_warning(entry) : std::nullopt)
       warnings.push_back(*std::move(warning));
-  std::ranges::copy(var_use_warnings(changed, after, cluster), std::back_inserter(warnings));
+  std::ranges::copy(inherited_text_warnings(uses), std::back_inserter(warnings));
   std::vector<std::string> words, unread;
   for (const VarEntry& entry : changed) {
     if (entry.is_secret && is_like_common_word(entry.value)) words.push_back(entry.name);
@@ -126,17 +98,18 @@ std::vector<std::string> var_warnings(const VarEntries& changed, const VarTable&
       unread.push_back(entry.name);
   }
   if (!words.empty())
-    warnings.push_back(names_text(words) +
-                       ": a short word or number is masked wherever it occurs in logs; use --plain for "
-                       "values that are not secret");
+    notes.push_back(names_text(words) +
+                    ": a short word or number is masked wherever it occurs in logs; use --plain for "
+                    "values that are not secret");
   if (!unread.empty())
-    warnings.push_back("no running service in --for reads " + names_text(unread) +
-                       ", so no copy tries the value");
+    notes.push_back("no running service in --for reads " + names_text(unread) +
+                    ", so no copy tries the value");
   for (std::string& warning : unknown_node_warnings(changed.front().selection.nodes, cluster.machines))
     warnings.push_back(std::move(warning));
   if (!selects_any) warnings.emplace_back("no machine matches the selectors at present");
   for (const auto& [finding, ids] : machines) warnings.push_back(finding + " on " + names_text(ids));
-  return warnings;
+  for (const auto& [finding, ids] : noted) notes.push_back(finding + " on " + names_text(ids));
+  return {std::move(warnings), std::move(notes)};
 }
 
 }  // namespace p2p

@@ -4,7 +4,6 @@
 
 #include "framework/overridden_hooks.hpp"
 #include "hosting/settings/service_toml.hpp"
-#include "hosting/settings/vars_toml.hpp"
 #include "vars/var_reload.hpp"
 
 namespace p2p {
@@ -12,7 +11,7 @@ namespace {
 
 std::vector<std::string> warnings_of_secret(const std::string& value) {
   const VarEntry entry{.name = "KEY", .selection = {.nodes = {"*"}}, .value = value, .is_secret = true};
-  return var_warnings({entry}, {}, {.machines = {{"web-1", {}}}});
+  return var_remarks({entry}, {}, {}, {.machines = {{"web-1", {}}}}).warnings;
 }
 
 TEST(VarWarnings, blanks_at_the_ends_of_a_secret_are_named_but_the_end_of_a_file_of_lines_is_not) {
@@ -27,15 +26,20 @@ TEST(VarWarnings, blanks_at_the_ends_of_a_secret_are_named_but_the_end_of_a_file
     EXPECT_THAT(warnings_of_secret(value), ::testing::IsEmpty()) << value;
 }
 
-TEST(VarWarnings, only_text_without_a_type_in_place_of_a_boolean_or_number_is_named) {
-  EXPECT_THAT(untyped_var_warnings_of(
-                  "config = { a = false, b = 1.5, c = 'text', d = 1, e = 1 }\n"
-                  "[vars]\na = 'A'\nb = 'B'\nc = 'C'\nd = { name = 'D', type = 'string' }\nf = 'F'"),
-              ::testing::ElementsAre(::testing::HasSubstr(R"("A", type = "boolean")"),
-                                     ::testing::HasSubstr(R"("B", type = "number")")));
-  for (const std::string var :
-       {"{ name = 'A' }", "{ type = 'boolean' }", "{ name = 'A', type = 'bool' }",
-        "{ name = 'A-B', type = 'string' }", "{ name = 'A', type = 'string', default = 'a' }"})
+TEST(VarTypes, a_variable_that_declares_no_type_takes_that_of_its_value_in_config) {
+  const auto settings = read_service_toml(
+      "shop",
+      "config = { a = false, b = 1.0, c = 'text', d = 1, e = 1, g = [], h = {} }\n"
+      "[vars]\na = 'A'\nb = 'B'\nc = 'C'\nd = { name = 'D', type = 'string' }\nf = 'F'\ng = 'G'\nh = 'H'");
+  ASSERT_TRUE(settings);
+  std::map<std::string, VarType> wanted{
+      {"a", VarType::boolean}, {"b", VarType::number}, {"g", VarType::array}, {"h", VarType::table}};
+  EXPECT_EQ(settings->implied_types, wanted);
+  wanted["d"] = VarType::string;
+  EXPECT_EQ(settings->var_types, wanted);
+  for (const std::string var : {"{ name = 'A' }", "{ type = 'boolean' }", "{ name = 'A', type = 'bool' }",
+                                "{ name = 'A', type = 'array' }", "{ name = 'A-B', type = 'string' }",
+                                "{ name = 'A', type = 'string', default = 'a' }"})
     EXPECT_FALSE(read_service_toml("shop", "vars.a = " + var)) << var;
 }
 
@@ -62,6 +66,7 @@ TEST(VarReloads, a_service_is_reloaded_for_the_change_and_for_its_undoing_only_i
   EXPECT_EQ(next_var_reload(none, {"OTHER"}, first, reloading), none);
   EXPECT_EQ(next_var_reload(none, {"KEY"}, reloading, first), due);
   EXPECT_EQ(next_var_reload(running, {"KEY"}, reloading, first), due);
+  EXPECT_EQ(next_var_reload(running, {"KEY"}, later, first), due);
   EXPECT_EQ(next_var_reload(failed, {"KEY"}, reloading, first), none);
   EXPECT_EQ(next_var_reload(due, {"KEY"}, reloading, first), none);
   EXPECT_EQ(next_var_reload(none, {"KEY"}, reloading, later), none);

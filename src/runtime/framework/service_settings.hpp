@@ -77,7 +77,7 @@ struct ServiceSettings {
     std::vector<std::string> flags, include, link;
     [[nodiscard]] bool operator==(const Build&) const = default;
   };
-  /// When failed starts make the service `failed` (see ServiceFailures::set_always_retried).
+  /// When failed starts make the service `failed`, after which it is tried only every 30 s.
   struct Restart {
     int max_failures = 5;
     std::chrono::milliseconds window{60'000};       ///< plus the time that the starts themselves may take
@@ -109,9 +109,10 @@ struct ServiceSettings {
   MethodOverrides methods;
   Value config = Value::object();
   std::map<std::string, std::string> vars;   ///< by key of `config`: the variable that gives its value
-  std::map<std::string, VarType> var_types;  ///< by key of `vars`: those that are declared
-  /// By key of `vars` without a type: that of the boolean or number in the file's `config`, which text replaces.
-  std::map<std::string, VarType> replaced_types;
+  std::map<std::string, VarType> var_types;  ///< by key of `vars`; without one, the value is text
+  /// By key of `vars` that declares no type: that of its value in the file's `config`, unless that is text. They are in
+  /// `var_types` too, except in a version that has InheritedTypes.
+  std::map<std::string, VarType> implied_types;
   std::map<std::string, std::string> events;  ///< by event: the method that handles it
 
   std::string file;  ///< "my_service/service.toml", for messages; empty: there is none

@@ -147,7 +147,7 @@ TEST_F(Settings, start_timeout_and_number_of_retries_can_be_configured) {
   EXPECT_EQ(node.retries, Events{"a"});
   node.offer("a", "a2", settings, initialize([](Planned&) -> Task<> { throw 1; }));
   EXPECT_EQ(node.status("a"), "failed");
-  EXPECT_NE(node.reason("a").find("gave up after 2 attempts"), std::string::npos) << node.reason("a");
+  EXPECT_NE(node.reason("a").find("retrying every 30 s"), std::string::npos) << node.reason("a");
 }
 
 TEST_F(Settings, settings_cannot_change_while_a_service_is_stopped_or_being_replaced) {

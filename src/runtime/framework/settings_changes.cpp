@@ -40,6 +40,8 @@ bool SettingsChanges::apply(const std::string& folder, ServiceSettings settings,
   if (is_stopping_ || found == nullptr || !can_apply_without_reload(*found, settings)) return false;
   ServiceSlot& at = *found;
   if (add_vars && add_vars(folder, at.service, settings)) return false;  // the reload reports the failure
+  if (settings.config != at.running->settings().config && !at.running->instance().has_config_changed())
+    return false;  // it may have read `config` only at its start
   if (at.applying) {
     at.applying->next.emplace(std::move(settings), std::move(content));
     return true;

@@ -62,12 +62,21 @@ class ServiceLoader {
   }
   /// Whether a service runs under its own account, and could not be started again because the launcher is off.
   [[nodiscard]] virtual bool misses_launcher() const { return false; }
-  /// Returns true if the service has to be loaded again, because its account changes.
+  /// Returns true if the service has to be loaded again, because its account or the types of its variables change.
   [[nodiscard]] virtual bool follow_renewal(const std::string& /*folder*/, Renewal /*step*/,
                                             const std::string& /*package*/) {
     return false;
   }
   [[nodiscard]] virtual bool is_renewing(const std::string& /*folder*/) const { return false; }
+
+  // As in inherited_types.hpp.
+  /// Whether the version in the folder, which has these settings, gets text in place of its implied types.
+  [[nodiscard]] virtual bool keeps_text_vars(const std::string& /*folder*/,
+                                             const ServiceSettings& /*settings*/) const {
+    return false;
+  }
+  /// The same for the running version.
+  [[nodiscard]] virtual bool has_inherited_types(const std::string& /*folder*/) const { return false; }
 
   struct DataLook {
     bool has_files = false;
@@ -86,6 +95,9 @@ class ServiceLoader {
   };
   /// Asked before a process of an exclusive service is started, and repeatedly while it waits.
   std::function<LeaseAnswer(const std::string& folder)> ask_lease;
+  /// Asked before a folder is loaded of which no version runs. After true, the loader does nothing until the next request for a load.
+  std::function<bool(const std::string& folder)> defers_start;
+  static constexpr const char* deferred_start_step = "waiting for the current version";
   /// Says whose virtual environments must stay. Unless it is set before the loader starts, none is removed.
   std::function<KeptVersions()> kept_versions;
 

@@ -31,6 +31,7 @@
 
 #include "base/log/log.hpp"
 #include "framework/service_registry.hpp"
+#include "hosting/accounts/inherited_types.hpp"
 #include "hosting/accounts/owned_service.hpp"
 #include "hosting/compiling/compiler.hpp"
 #include "hosting/compiling/sdk_header_maker.hpp"
@@ -65,6 +66,7 @@ struct HostingSettings {
   /// lost when the node stops. `read_disabled` returns not_found when there is no list yet.
   std::function<Result<std::string>()> read_disabled = {};
   std::function<Result<void>(const std::string&)> write_disabled = {};
+  InheritedTypes inherited_types = {};
 };
 
 class ServicesFolder final : public ServiceLoader {
@@ -123,6 +125,9 @@ class ServicesFolder final : public ServiceLoader {
   [[nodiscard]] bool follow_renewal(const std::string& folder, Renewal step,
                                     const std::string& package) override;
   [[nodiscard]] bool is_renewing(const std::string& folder) const override;
+  [[nodiscard]] bool keeps_text_vars(const std::string& folder,
+                                     const ServiceSettings& settings) const override;
+  [[nodiscard]] bool has_inherited_types(const std::string& folder) const override;
   void look_for_data(const std::string& folder, DataDone done) override;
 
  private:

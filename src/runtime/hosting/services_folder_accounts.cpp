@@ -1,4 +1,4 @@
-// The part of ServicesFolder for services that change their account.
+// The part of ServicesFolder for services that change their account, or have inherited it or the types of their variables.
 #include <fmt/format.h>
 
 #include "host/launcher_client.hpp"
@@ -103,19 +103,30 @@ bool ServicesFolder::misses_launcher() const {
 }
 
 bool ServicesFolder::follow_renewal(const std::string& folder, Renewal step, const std::string& package) {
+  const bool changes_types = settings_.inherited_types.follow_renewal(folder, step, package);
   InheritedAccounts* const inherited = settings_.accounts.inherited.get();
-  if (inherited == nullptr || step == Renewal::none) return false;
-  if (step == Renewal::undone) return inherited->undo_renewal(folder);
-  if (step == Renewal::succeeded) {
-    inherited->confirm_renewal(folder);
-    return false;
-  }
-  const bool is_by_hand = inherited->begin_renewal(folder, InheritedAccounts::by_hand);
-  return inherited->begin_renewal(folder, package) || is_by_hand;
+  if (inherited == nullptr) return changes_types;
+  const bool is_by_hand = inherited->follow_renewal(folder, step, InheritedAccounts::by_hand);
+  return inherited->follow_renewal(folder, step, package) || is_by_hand || changes_types;
 }
 
 bool ServicesFolder::is_renewing(const std::string& folder) const {
-  return settings_.accounts.inherited && settings_.accounts.inherited->is_being_renewed(folder);
+  return settings_.inherited_types.is_being_renewed(folder) ||
+         (settings_.accounts.inherited && settings_.accounts.inherited->is_being_renewed(folder));
+}
+
+bool ServicesFolder::keeps_text_vars(const std::string& folder, const ServiceSettings& settings) const {
+  const auto found = folders_.find(folder);
+  return found != folders_.end() &&
+         settings_.inherited_types.keeps_text(folder, found->second->examined_package, settings);
+}
+
+bool ServicesFolder::has_inherited_types(const std::string& folder) const {
+  const ServiceSlot* const slot = registry_.find_folder(folder);
+  if (slot == nullptr || slot->running == nullptr) return false;
+  const ServiceSettings& settings = slot->running->settings();
+  return !settings.implied_types.empty() &&
+         !settings.var_types.contains(settings.implied_types.begin()->first);
 }
 
 }  // namespace p2p

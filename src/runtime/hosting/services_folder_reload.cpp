@@ -20,7 +20,6 @@
 #include "hosting/libraries/library.hpp"
 #include "hosting/services_folder.hpp"
 #include "hosting/settings/misplaced_settings.hpp"
-#include "hosting/settings/vars_toml.hpp"
 
 namespace p2p {
 namespace {
@@ -252,6 +251,9 @@ void ServicesFolder::examine_folder(Folder& at, FolderListing listing) {
   at.was_forced = force;
   if (disabled_.contains(at.name)) return stop_service(at, disabled_by_operator);
   if (const auto held = held_.find(at.name); held != held_.end()) return stop_service(at, held->second);
+  if (const ServiceSlot* const slot = registry_.find_folder(at.name);
+      (slot == nullptr || !slot->is_occupied()) && defers_start && defers_start(at.name))
+    return registry_.report_step(at.name, deferred_start_step);
   if (listing.problem) return on_failure(at, *listing.problem);
   at.job = at.examination = ++last_job_;
   if (!listing.has("main.cpp"))  // no compiler is needed without it
@@ -322,8 +324,8 @@ void ServicesFolder::on_prepared(const std::string& name, std::uint64_t job, Exa
   at->lacks_header = false;
   if (!result.code.empty()) at->main_files = main_files(at->listed_files, result.settings);
   if (result.settings.hash != at->settings)
-    for (const auto& warnings : {misplaced_settings(result.settings), untyped_var_warnings(result.settings)})
-      for (const std::string& text : warnings) log_.warn("Hosting", "{}: {}", name, text);
+    for (const std::string& text : misplaced_settings(result.settings))
+      log_.warn("Hosting", "{}: {}", name, text);
   if (result.settings.hash != at->settings &&
       skips_release(result.settings, std::filesystem::path(settings_.services_dir) / name))
     log_.warn(

@@ -38,6 +38,9 @@ def connect(path):
 
 
 class Run(BaseService):
+    async def config_changed(self) -> None:
+        """Keeps the process when its settings change."""
+
     @service_method(public=True)
     async def about(self) -> dict:
         return {"version": VERSION, "pid": os.getpid(), "account": pwd.getpwuid(os.getuid()).pw_name, "uid": os.getuid(),

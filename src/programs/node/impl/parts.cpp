@@ -208,6 +208,7 @@ void P2PAdminSystem::Parts::make_services(const Config& config) {
                        runs_in_packaged_unit(config.role)};
   if (settings.accounts.is_packaged)
     settings.accounts.inherited = open_inherited_accounts(settings.accounts, log);
+  if (state->directory(node_folder(listen.port))) settings.inherited_types = {settings.accounts, log};
   settings.hosts.random = &random;
   settings.hosts.ports = make_program_ports();
   settings.hosts.audit = &*audit;

@@ -21,6 +21,8 @@ namespace {
 constexpr const char* inherited_file = "/inherited-accounts";
 constexpr std::string_view renewed_word = "renewed";
 
+bool is_path_present(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
+
 bool has_chosen_node_account(const std::string& services_dir, const std::string& service) {
   const std::string file = fmt::format("{}/{}/{}", services_dir, service, service_toml_name);
   const auto settings = read_service_toml(service, read_text(file, service_toml_limit + 1));
@@ -133,26 +135,37 @@ void InheritedAccounts::save() const {
   save_(text);
 }
 
-std::shared_ptr<InheritedAccounts> open_inherited_accounts(const AccountPolicy& policy, Log& log) {
-  const auto has = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
-  const std::string file = policy.folder + inherited_file;
-  const auto save = [file, &log](const std::string& text) {
+bool InheritedAccounts::follow_renewal(const std::string& service, Renewal step, const std::string& version) {
+  if (step == Renewal::begun) return begin_renewal(service, version);
+  if (step == Renewal::succeeded) confirm_renewal(service);
+  return step == Renewal::undone && undo_renewal(service);
+}
+
+std::shared_ptr<InheritedAccounts> open_inherited_versions(const AccountPolicy& policy, Log& log,
+                                                           const InheritedList& list) {
+  const std::string file = policy.folder + list.file;
+  const auto save = [file, &log, what = list.what](const std::string& text) {
     if (const Result<void> written = write_atomically(file, text); !written)
-      log.error("Hosting",
-                "{}; after a restart of the node, a service may get the account that it had before",
-                written.error().message());
+      log.error("Hosting", "{}; after a restart of the node, a service may get the {} that it had before",
+                written.error().message(), what);
   };
-  const bool is_recorded = has(file), has_run = has(policy.folder + "/run") || has(policy.folder + "/data");
+  const bool is_recorded = is_path_present(file);
   std::string text;
   if (is_recorded)
     text = read_text(file);
-  else if (has_run)
-    text = survey_inherited_accounts(policy);
+  else if (is_path_present(policy.folder + "/run") || is_path_present(policy.folder + "/data"))
+    text = list.survey(policy);
   if (!is_recorded) save(text);
-  auto inherited = std::make_shared<InheritedAccounts>(text, save);
-  if (has(policy.services_dir))  // folders that were removed while the node was stopped
+  return std::make_shared<InheritedAccounts>(text, save);
+}
+
+std::shared_ptr<InheritedAccounts> open_inherited_accounts(const AccountPolicy& policy, Log& log) {
+  auto inherited =
+      open_inherited_versions(policy, log, {inherited_file, "account", &survey_inherited_accounts});
+  if (is_path_present(policy.services_dir))  // folders that were removed while the node was stopped
     for (const std::string& service : inherited->services())
-      if (!has(policy.services_dir + '/' + service)) inherited->forget(service, InheritedAccounts::by_hand);
+      if (!is_path_present(policy.services_dir + '/' + service))
+        inherited->forget(service, InheritedAccounts::by_hand);
   return inherited;
 }
 

@@ -2,7 +2,7 @@
 // keep that account until they are deployed again (docs/adr/0091-every-service-has-its-own-account.md).
 //
 // A version is the hash of its package, or `by_hand`. The file has a line "SERVICE VERSION" for each, followed by " renewed"
-// while a rollout tries that version under its own account.
+// while a rollout tries that version under its own account. InheritedTypes keeps a second list of this kind.
 //
 // Threads: any.
 #pragma once
@@ -41,6 +41,8 @@ class InheritedAccounts {
   void confirm_renewal(const std::string& service);
   /// The rollout is being rolled back. False if it had renewed nothing.
   bool undo_renewal(const std::string& service);
+  /// The one of those three that `step` calls for. Returns whether the service has to be loaded again.
+  bool follow_renewal(const std::string& service, Renewal step, const std::string& version);
   /// The version has left the node's account in another way, or has been removed. One that is being renewed stays.
   void forget(const std::string& service, const std::string& version);
 
@@ -58,7 +60,15 @@ class InheritedAccounts {
 struct AccountPolicy;
 class Log;
 
+struct InheritedList {
+  const char* file;                             ///< in the node's folder, with a leading slash
+  const char* what;                             ///< for messages: "account"
+  std::string (*survey)(const AccountPolicy&);  ///< returns the text of a new file
+};
+
 /// Reads the file. A node that has run before and lacks it has been upgraded, so the services that it has are inherited.
+[[nodiscard]] std::shared_ptr<InheritedAccounts> open_inherited_versions(const AccountPolicy& policy,
+                                                                         Log& log, const InheritedList& list);
 [[nodiscard]] std::shared_ptr<InheritedAccounts> open_inherited_accounts(const AccountPolicy& policy,
                                                                          Log& log);
 /// The version in the service's folder. Reads the disk.

@@ -31,7 +31,6 @@
 #include "hosting/settings/account_obstacle.hpp"
 #include "hosting/settings/misplaced_settings.hpp"
 #include "hosting/settings/service_toml.hpp"
-#include "hosting/settings/vars_toml.hpp"
 #include "hosting/templates/new_service.hpp"
 #include "net/loop/signals.hpp"
 
@@ -121,7 +120,6 @@ class Linter {
     if (const auto obstacle = obstacle_to_own_account(settings_);
         obstacle && settings_.process.isolation == Isolation::unstated)
       warn("an installed node would refuse this service: " + obstacle->text, shown(settings_.file));
-    for (const std::string& text : untyped_var_warnings(settings_)) warn(text, shown(settings_.file));
     for (const MisnamedFile& file : misnamed_files(listing_.files, !listing_.is_program))
       warn(file.text(), shown(name_ + '/' + file.name));
     const HostingResult<Kind> kind = program_kind();

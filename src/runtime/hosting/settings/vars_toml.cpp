@@ -1,7 +1,5 @@
 #include "hosting/settings/vars_toml.hpp"
 
-#include <fmt/format.h>
-
 #include "hosting/impl/toml_reader.hpp"
 #include "model/var_name.hpp"
 
@@ -21,7 +19,7 @@ void read_var_name(TomlReader& reader, const TomlNode& node, const std::string& 
 }
 
 void read_var_type(TomlReader& reader, const TomlNode& node, const std::string& path, DeclaredVar& into) {
-  into.type = static_cast<VarType>(reader.choice(node, path, var_type_names));
+  into.type = static_cast<VarType>(reader.choice(node, path, declarable_var_types));
 }
 
 constexpr TomlReader::Key<DeclaredVar> declared_var_keys[] = {{"name", &read_var_name},
@@ -41,14 +39,10 @@ DeclaredVar read_declared_var(TomlReader& reader, const TomlNode& node) {
   return var;
 }
 
-std::optional<VarType> type_in_config(const TomlNode& file, const std::string& key) {
+VarType type_in_config(const TomlNode& file, const std::string& key) {
   const TomlNode* const config = file.find("config");
   const TomlNode* const given = config == nullptr ? nullptr : config->find(key);
-  if (given == nullptr) return std::nullopt;
-  if (given->value.kind() == Value::Kind::boolean) return VarType::boolean;
-  if (given->value.kind() == Value::Kind::integer) return VarType::integer;
-  if (given->value.kind() == Value::Kind::real) return VarType::number;
-  return std::nullopt;
+  return given == nullptr ? VarType::string : implied_var_type(given->to_value());
 }
 
 }  // namespace
@@ -62,28 +56,16 @@ void read_service_vars(TomlReader& reader, const TomlNode& file, ServiceSettings
     into.vars[member.key] = var.name;
     if (var.type)
       into.var_types[member.key] = *var.type;
-    else if (const auto replaced = type_in_config(file, member.key))
-      into.replaced_types[member.key] = *replaced;
+    else if (const VarType implied = type_in_config(file, member.key); implied != VarType::string)
+      into.var_types[member.key] = into.implied_types[member.key] = implied;
   }
 }
 
-std::vector<std::string> untyped_var_warnings(const ServiceSettings& settings) {
-  std::vector<std::string> warnings;
-  for (const auto& [key, type] : settings.replaced_types)
-    warnings.push_back(fmt::format(
-        R"(vars.{0}: {1} replaces the {2} in [config] with text{3}; write {{ name = "{1}", type = "{2}" }}, )"
-        R"(or type = "string" if you mean text)",
-        key, settings.vars.at(key), var_type_name(type),
-        type == VarType::boolean ? R"(, and the text "false" counts as true in most languages)" : ""));
-  return warnings;
-}
-
-std::vector<std::string> untyped_var_warnings_of(std::string_view service_toml) {
-  const Result<TomlNode> file = read_toml(service_toml);
+bool has_implied_var_types(const TomlNode& file) {
   TomlReader reader("");
   ServiceSettings settings;
-  if (file) read_service_vars(reader, *file, settings);
-  return reader.reason() ? std::vector<std::string>() : untyped_var_warnings(settings);
+  read_service_vars(reader, file, settings);
+  return !settings.implied_types.empty();
 }
 
 }  // namespace p2p

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/text/utf8.hpp"
+#include "cli/command_line/accepting.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/vars/env_file.hpp"
 #include "cli/commands/vars/var_input.hpp"
@@ -61,7 +62,7 @@ Result<Value> vars_to_import(const Invocation& args, CliContext& cli) {
   Value all = Value::array();
   for (const auto& [name, value] : file->values) {
     if (value.empty() && !args.has("plain"))
-      file->warnings.push_back(name + " is empty, so it is not a secret");
+      cli.terminal.note(fmt::format("note: {}: {} is empty, so it is not a secret\n", shown, name));
     all.push_back({{"name", name}, {"value", value}, {"secret", !value.empty() && !args.has("plain")}});
   }
   for (const std::string& warning : file->warnings)
@@ -84,6 +85,7 @@ Error explain_unknown_var_field(Error error) {
   };
   constexpr Addition additions[] = {
       {"reload", "--reload", "omit --reload and reload the service afterwards"},
+      {"accept", "--accept", "use --force instead"},
       {"move", "var move", "set the value for the new selectors and remove the old entry"},
       {"from", "--from-node and --from-label",
        "set the value for the new selectors and remove the old entry"}};
@@ -130,6 +132,7 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
   if (!args.has("node") && !args.has("label"))  // before anyone types a password
     return fail(Errc::invalid_params,
                 "no machines are selected; add --node or --label, or --node '*' for all machines");
+  if (auto accepted = acceptance_of(args); !accepted) return fail(accepted.error());
   const auto healthy_for = args.duration("healthy-for", {});
   Result<Value> body = healthy_for ? read(args, cli) : fail(healthy_for.error());
   if (!body) return fail(body.error());
@@ -152,7 +155,10 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
     if (auto agreed = confirm(args, cli, session, var_change_text(args, *body)); !agreed)
       return fail(agreed.error());
   if (!session.deadline()) session.client().set_timeout(session.timeout());
-  const Result<Value> change = session.client().post("/vars", *body);
+  const Result<Value> change = RiskConsent(args, cli, session.client()).send([&](const Acceptance& accepted) {
+    if (!accepted.empty()) body->set("accept", accepted.to_value());
+    return session.client().post("/vars", *body);
+  });
   if (!change && is_var_word_refused(change.error(), *body))
     return fail(with_node_list_hint(change.error(), args));
   if (!change) return fail(explain_unknown_var_field(change.error()));
@@ -212,7 +218,7 @@ Command var_change_command(Command command) {
        {"--batch", "N|N%", "how many machines try the change at a time", "25%"},
        {"--healthy-for", "DUR", "how long each batch must stay healthy", "5s"},
        {"--force", {}, "change all machines at once, and never undo it"},
-       {"--reload", {}, "reload the services, so that their start tries the change"},
+       {"--reload", {}, "reload the services, even if they have config_changed()"},
        {"--dry-run", {}, "show the machines and the old and new values, but change nothing"}});
   return command;
 }
@@ -238,7 +244,7 @@ Command var_command() {
                     .purpose = "set variables or a secret on the selected machines",
                     .arguments = {{"NAME[=VALUE]", "a plain value, or the name of a secret", true, true,
                                    ValueKind::variable}},
-                    .options = {services, plain, from_node, from_label},
+                    .options = {services, plain, from_node, from_label, accept_option},
                     .examples = {"p2p_admin var set DB_HOST=db-1 --label env=prod --for shop",
                                  "p2p_admin var set DB_HOST=db-2 --label env=prod --reload",
                                  "p2p_admin var set DB_PASSWORD --from-node web-1,web-2 --node web-1",
@@ -246,13 +252,14 @@ Command var_command() {
                     .description =
                         "For a secret, it prompts or reads standard input. Services receive the change in "
                         "batches, and it is "
-                        "undone if one rejects it or becomes unhealthy. The exit status is 7 if the change "
-                        "was undone or has not reached every machine."};
+                        "undone if one rejects it or becomes unhealthy. A service without config_changed() "
+                        "is reloaded. The exit status is 7 if the change "
+                        "was undone or has not reached every running copy."};
   const Command load{
       .name = "import",
       .purpose = "set the variables of a .env file, as secrets",
       .arguments = {{"FILE", "NAME=VALUE lines, or - for standard input", true, false, ValueKind::file}},
-      .options = {services, plain},
+      .options = {services, plain, accept_option},
       .examples = {"p2p_admin var import prod.env --label env=prod --for shop"}};
   const Command move{
       .name = "move",

@@ -127,7 +127,7 @@ void print_vars(CliContext& cli, Value document, bool is_for_node) {
     if (is_table && row["secret"] == Value(true)) row.set("value", "(secret)");
   print_list(cli, var_list, document.set("vars", std::move(rows)));
   if (document["unreachable"].size() > 0)
-    cli.terminal.err("warning: no response from " + cell_text(document["unreachable"]) +
+    cli.terminal.err("note: no response from " + cell_text(document["unreachable"]) +
                      ", so the versions in use there are unknown\n");
   if (!is_table) return;
   for (std::size_t i = 0; i < document["uses"].size(); ++i) {
@@ -160,6 +160,8 @@ Result<Value> await_var_change(CliContext& cli, NodeSession& session, Value chan
 Result<int> follow_var_change(CliContext& cli, NodeSession& session, Value change, std::string_view wanted) {
   const Value warnings = change["warnings"].is_array() ? change["warnings"] : Value::array();
   for (const Value& warning : warnings.as_array()) cli.terminal.err("warning: " + cell_text(warning) + '\n');
+  const Value notes = change["notes"];
+  for (std::size_t i = 0; i < notes.size(); ++i) cli.terminal.note("note: " + cell_text(notes[i]) + '\n');
   print_var_progress(cli, {}, change);
   while (change["status"] == Value("running")) {
     Result<Value> next = next_var_state(cli, session, change);
@@ -171,6 +173,7 @@ Result<int> follow_var_change(CliContext& cli, NodeSession& session, Value chang
     print_var_progress(cli, change, *next);
     change = *std::move(next);
   }
+  if (notes.is_array()) change.set("notes", notes);
   if (cli.output == OutputFormat::name)
     print_list(cli, var_list, change);
   else if (!is_machine_readable(cli.output))
