@@ -2,6 +2,7 @@
 
 import base64
 import email
+import email.header
 import json
 import select
 import socket
@@ -225,7 +226,8 @@ class Mail(NotifyCase):
         self.assertEqual(send(MAIL_LOGIN="ann:" + password, MAIL_URL=f"smtps://{LOOP}:{port}", CURL_CA_BUNDLE=str(pem)), 0)
         self.assertIn(b"\0ann\0" + password.encode(), self.commands)
         (mail,) = self.mails
-        self.assertEqual((mail["Bcc"], mail["Cc"], mail["Subject"]), (None, None, "[p2p_admin] a = ?x?= ?Bcc: eve@example.org"))
+        subject = str(email.header.make_header(email.header.decode_header(mail["Subject"])))
+        self.assertEqual((mail["Bcc"], mail["Cc"], subject), (None, None, "[p2p_admin] a =?x?=?Bcc: eve@example.org"))
         self.assertEqual(mail.get_payload(decode=True).decode(), text.replace("\n", "\r\n") + "\r\n")
 
 
