@@ -321,7 +321,7 @@ class Routes(NodeCase):
                 self.assertError(self.node.post(path + "?nod=x"), 400, "invalid_request")
                 self.assertError(self.node.post(path + "?role=boss"), 400, "invalid_request")
                 elsewhere = self.node.post(path + "?node=nobody-*")
-                self.assertEqual(elsewhere.json, {"results": [], "success_count": 0, "total_count": 0})
+                self.assertEqual(elsewhere.json, {"results": [], "success_count": 0, "total_count": 0, "complete": False})
 
 
 if __name__ == "__main__":

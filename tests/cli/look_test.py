@@ -259,7 +259,7 @@ class Looking(CliCase):
             shown = self.works("help", *command["name"].split()).out
             self.assertIn(f"Usage: {command['usage']}\n", shown)
             for option in command["options"]:
-                self.assertIn(option["names"][-1], shown, command["name"])
+                self.assertEqual(option["names"][-1] in shown, not option.get("hidden"), (command["name"], option["names"]))
         self.assertEqual({error["name"]: error["exit_code"] for error in document["errors"]}["timeout"], 6)
 
     def test_version_works_without_a_node(self):

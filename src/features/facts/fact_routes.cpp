@@ -127,7 +127,9 @@ std::vector<Route> fact_routes(Facts& facts) {
        .doc = {.id = "refreshFacts", .tag = "Cluster",
                .summary = "Collect the facts of the selected machines now",
                .response = R"({"type": "object", "required": ["nodes"],
-                 "properties": {"nodes": {"$ref": "#/components/schemas/ReadNodes"}}})"}},
+                 "properties": {"nodes": {"$ref": "#/components/schemas/ReadNodes"},
+                 "complete": {"type": "boolean", "description": "Whether every selected machine that is not roaming has responded"},
+                 "away": {"type": "array", "items": {"type": "string"}, "description": "The roaming machines that were not reached"}}})"}},
   };
   // clang-format on
 }

@@ -249,9 +249,11 @@ TEST_F(ServiceRegistryTest, a_crashed_process_is_restarted_up_to_five_times_a_mi
     EXPECT_EQ(node.retries.size(), tries + 1);
   }
   node.offer("a", "a1").broken("exited with status 1");
-  node.executor.advance(1h);
+  node.executor.advance(29s);
   EXPECT_EQ(node.status("a"), "failed");
   EXPECT_EQ(node.retries.size(), 4U);
+  node.executor.advance(2s);
+  EXPECT_EQ(node.retries.size(), 5U) << "a failed service is tried every 30 seconds";
   EXPECT_EQ(node.count("cleanup a1"), 0) << "there is nothing left to clean up";
 }
 

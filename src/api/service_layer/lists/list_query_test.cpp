@@ -169,8 +169,8 @@ TEST(NodeFilter, every_criterion_must_match_and_one_value_of_each_is_enough) {
   EXPECT_TRUE(fits("node=db-1,web-1"));
   EXPECT_TRUE(fits("node=web-%5B1,2%5D,db-1"));
   EXPECT_FALSE(fits("node=web-*,!web-1"));
-  EXPECT_FALSE(fits("node=,"));
-  EXPECT_FALSE(fits("node="));
+  EXPECT_FALSE(Query::parse("node=,", known));
+  EXPECT_FALSE(Query::parse("node=", known));
   EXPECT_FALSE(fits("node=db-*"));
   EXPECT_FALSE(fits("node=web-*&role=coordinator"));
   EXPECT_TRUE(fits("role=coordinator&role=worker"));

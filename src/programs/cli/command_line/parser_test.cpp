@@ -310,7 +310,7 @@ TEST(Parser, words_in_a_wrong_place_get_the_line_that_was_meant) {
 TEST(Parser, nodes_may_stand_in_one_list) {
   EXPECT_EQ(taken({"run", "--node", "web-1,web-2", "--node", "db-*", "--", "true"}).all("node"),
             (std::vector<std::string>{"web-1", "web-2", "db-*"}));
-  EXPECT_EQ(taken({"nodes", "--node", ","}).all("node"), std::vector<std::string>{","}) << "not all nodes";
+  EXPECT_TRUE(parse_command_line({"nodes", "--node", ","}).error) << "not all nodes";
 }
 
 }  // namespace
