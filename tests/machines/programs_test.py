@@ -34,7 +34,7 @@ SLOW = {"top": f'timeouts.stop = "{ALLOWED}s"', "stop_seconds": NEEDS}
 LINGERING = WEB.replace("1s", "2s")
 SERVICES = {"single": (ONE, {"program": LINGERING + "relay = 18080", "start_seconds": 2, **SLOW}),
             "pair": (BOTH, {"program": LINGERING}),
-            "job": (BOTH, {"program": "", **SLOW})}
+            "job": (BOTH + " --accept outage:job", {"program": "", **SLOW})}
 REDIS = """[program]
 run = ["redis-server", "--bind", "${HOST}", "--port", "${PORT}", "--protected-mode", "no", "--save", ""]
 port = 6379

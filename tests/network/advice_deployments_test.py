@@ -21,6 +21,9 @@ def read_only(folder):
     finally:
         folder.chmod(mode)
 
+# Earlier cases leave services with one copy.
+OTHERS_MAY_STOP = ("--accept", "outage")
+
 
 class Deployments(AdviceCase):
     @contextlib.contextmanager
@@ -38,7 +41,7 @@ class Deployments(AdviceCase):
 
     def test_node_draining_ends_when_the_node_is_resumed(self):
         self.deploy("served", 1, "--node", "web1,web2")
-        self.ctl.run("drain", "web1")
+        self.ctl.run("drain", "web1", *OTHERS_MAY_STOP)
         self.follow(self.see("node_draining", "web1"), "resume")
         self.assert_ended("draining")
         self.assert_answers("served", 1, self.web1)
@@ -198,7 +201,7 @@ class Deployments(AdviceCase):
         self.follow(self.see("copies_missing", "pair", "enable"), "service enable")
         self.assert_fixed("pair", 1, self.web1, self.web2)
 
-        self.ctl.ran("drain", "web1")  # it reports that the copy has nowhere to move
+        self.ctl.ran("drain", "web1", *OTHERS_MAY_STOP)  # it reports that the copy has nowhere to move
         self.follow(self.see("copies_missing", "pair", "resume"), "resume")
         self.assert_fixed("pair", 1, self.web1, self.web2)
 
@@ -245,7 +248,7 @@ class Deployments(AdviceCase):
         self.assert_ended("hers")
         holder, other = sorted((self.web1, self.web2), key=lambda machine: not (machine.home / "services/hers").exists())
         self.addCleanup(self.ctl.run, "resume", holder.name)
-        self.ctl.run("drain", holder.name)
+        self.ctl.run("drain", holder.name, *OTHERS_MAY_STOP)
         self.assert_answers("hers", 1, other)
 
     def test_deployments_not_saved_ends_when_the_node_can_write_again(self):

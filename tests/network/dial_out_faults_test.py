@@ -137,7 +137,7 @@ class OneHub(FaultCase):
         pinged = net.ctl.json("broadcast", "system.ping")
         self.assertEqual((pinged["complete"], pinged["away"]), (True, ["a-laptop"]))
         net.ctl.run("broadcast", "system.ping", "--node", "a-laptop", code=7)
-        net.ctl.run("cp", __file__, ":copied", "--node", "*")
+        net.ctl.run("cp", ":/etc/passwd", f"{net.ctl.home}/fetched/", "--node", "*")
         net.ctl.run("facts", "--refresh")
         net.ctl.ran("deploy", service_folder(net.ctl, "two"), "--healthy-for", "1s")
         laptop.start("worker")

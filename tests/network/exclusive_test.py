@@ -29,7 +29,8 @@ class Exclusive(NetworkCase):
         self.hub.run("deploy", ordinary, "--copies", "1", "--node", "web1", "--healthy-for", "0s")
         first = self.solo.next_run()
         until(lambda: self.net["web2"].ran("call", "ledger.health_check").returncode == 0, self.solo.logs)
-        self.hub.run("deploy", self.solo.write(self.hub.home, name="ledger"), "--node", "web2", "--healthy-for", "0s")
+        self.hub.run("deploy", self.solo.write(self.hub.home, name="ledger"), "--node", "web2", "--healthy-for", "0s",
+                     "--accept", "removal:solo")
         self.assertEqual((first.node, self.solo.next_run().node), ("web1", "web2"))
         self.assertEqual(self.solo.pids("cleanups"), [first.pid])
         self.assertIn("its copy is no longer placed on this node", self.net["web1"].text(), "it was not stopped at once")

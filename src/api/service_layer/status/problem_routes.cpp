@@ -48,7 +48,9 @@ void read_problems(NodeView& node, const Clock& clock, BroadcastOrigin origin, c
     const Value status = node.problem_context();
     if (is_whole) problems->expect_running(status["expected"], status["nodes"]);
     ProblemList list = problems->take(status["nodes"]);
-    drop_planned_work(list, status["deployments"]);
+    // Without a coordinator, no rollout advances.
+    if (status["cluster"]["network_health"]["coordinator_available"] != Value(false))
+      drop_planned_work(list, status["deployments"]);
     list.nodes = std::move(accounts);
     list.summary = problem_summary(status, list, clock.wall());
     add_problem_advice(list, status["mutes"]);
