@@ -202,6 +202,7 @@ class Checks(HealthCase):
     def test_faults_from_before_the_upgrade_are_warnings_until_the_service_changes(self):
         self.folders.supply("shop", python_service(SHOP, toml='restart.if_unhealthy_for = "1s"\n' + QUICK_CHECKS))
         self.entry = node = self.coordinator()
+        node.args[node.args.index("--port") + 1] = node.port  # its state belongs to the port
         node.stop()
         self.file(node, "health").write_text('{"ok": False}')
         self.file(node, "broken").touch()

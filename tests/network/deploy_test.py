@@ -38,7 +38,7 @@ class Deploying(NetworkCase):
             third.stop(signal.SIGKILL)
             until(lambda: first.nodes("dead") == ["web3"], lambda: first.run("nodes"), 60)
             printed = first.run("deploy", self.folder(first, "two"), "--healthy-for", "1s", code=7)
-            self.assertIn("pending: web3", printed)
+            self.assertIn("greeter on web3: the machine is off; the change is pending", printed)
             third.start("worker")
             self.wait_version(third, "two")
 

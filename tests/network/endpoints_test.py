@@ -158,7 +158,7 @@ class Endpoints(NetworkCase):
         until(lambda: "endpoints_not_saved" not in self.status(), self.status)
 
     def remove_and_start_alone(self):
-        self.ctl.run("deploy", "rm", "shop", "--yes")
+        self.ctl.run("deploy", "rm", "shop", "--yes", code=7)
         self.expect()
         done("/usr/sbin/nginx", "-t", "-e", "stderr", "-c", self.net.folder / "nginx-main.conf")
         self.assertNotIn("ERR", self.traefik.log.read_text())

@@ -148,7 +148,7 @@ class OneCoordinator(HubCase):
 
         # A copy whose node no longer matches stops before it loses the store.
         ctl.run("label", "edge", "notes=yes")
-        deploy(ctl, "--label", "notes=yes")
+        deploy(ctl, "--label", "notes=yes", "--accept", "removal:notes")
         ctl.run("label", "web", "notes=yes")
         ctl.run("label", "edge", "notes-", "--accept", "outage:notes")
         results: list[Any] = []
