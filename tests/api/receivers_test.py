@@ -93,7 +93,7 @@ class Chats(ReceiverCase):
         self.break_services()
         until(lambda: all("broken0" in str(shown) for shown in chats.values()), lambda: str(chats), 60)
         (folder := self.folders.path / "blog").mkdir()
-        code = f"\n    async def initialize(self):\n        raise OSError('{MARKUP} {{{{DATE(1)}}}}')\n"
+        code = f"\n    async def initialize(self):\n        raise RpcError(Errc.conflict, '{MARKUP} {{{{DATE(1)}}}}')\n"
         for name, text in python_service(code).items():
             harness.write(folder / name, text)
         self.cli("deploy", folder, "--yes", code=7)
