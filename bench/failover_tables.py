@@ -18,7 +18,7 @@ GOALS = {FAILED: 0, SHORT: 12, WRITER: 16}
 
 
 def seconds_away(cluster: Any, holder: Any, successor: Any, *options: str) -> float:
-    cluster.deploy("--node", f"{holder.name},{successor.name}", *options)
+    cluster.deploy("--node", f"{holder.name},{successor.name}", "--accept", "removal", *options)
     call = cluster.over_http(cluster.others(cluster.writer())[0], timeout_ms=300)
     wait_until("the first copy", lambda: call(1) == "1")
     cut_at: float = cluster.power_off(holder)
@@ -32,7 +32,7 @@ def measure(cluster: Any) -> dict[str, float]:
     web1, web2 = cluster.workers
     rows: dict[str, float] = {}
     has_option = "--failover" in cluster.hub.run("help", "deploy")
-    cluster.deploy("--node", "web1,web2", *(["--failover", "10s"] if has_option else []))
+    cluster.deploy("--node", "web1,web2", "--accept", "removal", *(["--failover", "10s"] if has_option else []))
     assert cluster.solo.next_run().node == "web1"
     with cluster.calling(*(cluster.over_http(machine) for machine in (*cluster.hubs, web2))) as outcomes:
         cluster.hub.run("drain", "web1")

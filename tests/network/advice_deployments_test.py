@@ -11,6 +11,9 @@ from testbed.files import find
 from testbed.local.programs import program_files
 from testbed.wire import until
 
+# Earlier cases leave services with one copy.
+OTHERS_MAY_STOP = ("--accept", "outage")
+
 
 @contextlib.contextmanager
 def read_only(folder):
@@ -20,9 +23,6 @@ def read_only(folder):
         yield
     finally:
         folder.chmod(mode)
-
-# Earlier cases leave services with one copy.
-OTHERS_MAY_STOP = ("--accept", "outage")
 
 
 class Deployments(AdviceCase):

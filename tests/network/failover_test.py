@@ -76,7 +76,7 @@ class Failover(FailoverCase):
             self.web1.start("worker")
 
     def assert_replaced(self, holder, successor, within):
-        self.deploy("--node", f"{holder.name},{successor.name}")
+        self.deploy("--node", f"{holder.name},{successor.name}", "--accept", "removal")
         cut_at = self.power_off(holder)
         run = self.solo.next_run(45)
         self.assertEqual(run.node, successor.name)
@@ -98,7 +98,7 @@ class Failover(FailoverCase):
         self.power_off(writer)
         self.solo.keeps_running(8)
         self.power_on(writer)
-        self.deploy("--node", "web1,web2", "--failover", "20s")
+        self.deploy("--node", "web1,web2", "--failover", "20s", "--accept", "removal")
         self.solo.keeps_running(2.5)
         successor = self.others(self.writer())[0]
         self.deploy("--failover", "10s", "--detach")
