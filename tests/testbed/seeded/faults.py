@@ -68,8 +68,10 @@ def stalled_disk(world: World, host: Host, chance: Random) -> Iterator[None]:
 
 def drain(world: World, host: Host, chance: Random) -> Iterator[None]:
     path = f"/admin/nodes/{host.name}"
-    accepted = chance.choice(("", "&accept=outage"))
-    host.request("POST", f"{path}/drain?wait=0s{accepted}")
+    accepted = ""
+    if host.request("POST", f"{path}/drain").status == 409:  # some workloads have one copy, which cannot move
+        accepted = "&accept=outage"
+        host.request("POST", f"{path}/drain?wait=0s{accepted}")
     yield
     copies = host.request("POST", f"{path}/drain?wait=8s{accepted}").json.get("copies", ())
     moved = [row["service"] for row in copies if row["state"] == "moved"]
