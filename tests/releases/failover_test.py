@@ -37,7 +37,7 @@ class Failover(FailoverCase):
     def test_calls_are_held_for_an_old_holder_which_gets_no_short_lease(self):
         self.start(NEW)
         self.drain("new", "old", self.over_http(self.hub))
-        self.assertIn("older p2p_admin", self.deploy("--node", "old", "--failover", "10s", status=1))
+        self.assertIn("older p2p_admin", self.deploy("--node", "old", "--failover", "10s", "--accept", "removal", status=1))
         self.drain("old", "new", self.over_http(self.hub))
         self.deploy("--failover", "10s")
         until(lambda: self.over_http(self.old)(1) == "1", self.logs)
