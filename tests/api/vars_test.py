@@ -69,6 +69,18 @@ CLEANER = python_service("""
     async def look(self) -> dict:
         return {"purge": self.purge}
 """)
+CONSUMER = """
+    async def initialize(self):
+        self.spawn(self.consume())
+
+    async def consume(self):
+        if self.config["password"].startswith("wrong"):
+            raise ValueError("cannot log in")
+
+    @method()
+    async def look(self) -> dict:
+        return {"password": self.config["password"]}
+"""
 
 
 def vars_of(node: harness.Node) -> Vars:
@@ -160,6 +172,20 @@ class Changes(ClusterCase):
         with api.load(["local"]):
             api.set("second-password", **{"for": names})
         self.assertEqual([node.call(f"{name}/look")["password"] for name in names], ["second-password"] * len(names))
+
+    def test_a_value_that_reaches_no_reader_is_refused_and_one_that_crashes_a_task_is_undone(self) -> None:
+        self.folders.supply("shop", python_service(CONSUMER, toml=VARS))
+        node = self.coordinator("--node-id", "ctl")
+        api = vars_of(node)
+        until(lambda: "PASSWORD has no value" in api.problems(), api.problems, 60)
+        api.set("first-password", nodes=["ctl"])
+        api.wait_password("first-password")
+        body = {"set": [{"name": "PASSWORD", "value": "second-password"}], "for": ["shop"], "nodes": ["*"]}
+        refusal = api.request("POST", "/vars", body)
+        self.assertEqual(refusal.status, 409)
+        self.assertIn("takes precedence", refusal.json["detail"])
+        api.set("wrong-password", "undone", nodes=["ctl"], healthy_for_ms=5000)
+        api.wait_password("first-password")
 
     def test_an_upgraded_service_keeps_text_until_it_is_deployed_again_or_its_settings_are_edited(self) -> None:
         fault = self.folders.path / "fault"

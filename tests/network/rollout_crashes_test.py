@@ -1,5 +1,6 @@
 """A rollout answers for all copies of its version until it ends, and a machine that boots does not run a rejected one."""
 
+import concurrent.futures
 import os
 import pathlib
 import signal
@@ -25,6 +26,11 @@ class Run(BaseService):
     async def initialize(self) -> None:
         while "{version}" != "one" and (home / (socket.gethostname() + ".hold")).exists():
             await asyncio.sleep(0.1)
+"""
+CRASHING_TASK = """        self.spawn(self.consume())
+
+    async def consume(self) -> None:
+        raise ValueError("no queue")
 """
 PROGRAM = """import http.server
 http.server.HTTPServer(("", int(os.environ["PORT"])), http.server.SimpleHTTPRequestHandler).serve_forever()
@@ -82,6 +88,34 @@ class RolloutCrashes(NetworkCase):
         self.assertEqual(rollout["status"], "rolled_back", self.logs())
         self.assertIn("web1: ", rollout["error"])
         self.assertEqual(self.starts("web1")[-1][0], "one")
+
+    def test_a_crashed_task_fails_the_rollout_at_the_first_machine(self) -> None:
+        self.ctl.run(*self.deploy_words("one"))
+        words = self.deploy_words("two")[:-1]
+        main = self.ctl.home / "shop/main.py"
+        main.write_text(main.read_text() + CRASHING_TASK)
+        self.assertIn("its task consume has crashed", self.ctl.ran(*words, "5s").stdout)
+        self.assert_rolled_back(self.rollout())
+        self.assertEqual([version for version, _ in self.starts("web2")], ["one"])
+
+    def test_the_command_names_the_machine_of_an_earlier_batch(self) -> None:
+        self.ctl.run(*self.deploy_words("one"))
+        self.file("web2", "hold").touch()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            command = pool.submit(self.ctl.ran, *self.deploy_words("two"))
+            until(lambda: self.starts("web2")[-1][0] == "two", self.logs, 60)
+            self.crash_first_copy()
+            self.assert_rolled_back(self.end_rollout())
+            self.assertIn("step 1  web1 failed: ", command.result().stdout)
+
+    def test_a_service_does_not_move_to_a_drained_machine_unasked(self) -> None:
+        folder = self.deploy_words("one")[1]
+        self.ctl.run("deploy", folder, "--node", "web2", "--healthy-for", "0s")
+        self.ctl.run("drain", "web1")
+        move = "deploy", folder, "--node", "web1", "--healthy-for", "0s", "--accept", "removal:shop"
+        self.assertIn("--accept outage:shop", self.ctl.run(*move, code=1))
+        self.assertEqual(self.starts("web1"), [])
+        self.assertIn("only on drained machines", self.ctl.run(*move, "--accept", "outage:shop", code=7))
 
     def test_a_program_that_crashes_in_an_earlier_batch_fails_the_rollout(self) -> None:
         command = self.begin_second_batch(is_program=True)

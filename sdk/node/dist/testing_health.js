@@ -44,6 +44,8 @@ function verdict_of_member([key, value]) {
         return undefined;
     if (typeof value === 'boolean')
         return value ? 'healthy' : 'unhealthy';
+    if (value === null && /^(ok|healthy)$/.test(key))
+        return 'unhealthy';
     if (typeof value === 'string')
         return verdict_of_text(value) ?? (key === 'status' ? 'warning' : undefined);
     if (typeof value !== 'number')

@@ -45,6 +45,7 @@ function verdict_of_text(text: string): Health | undefined {
 function verdict_of_member([key, value]: [string, unknown]): Health | undefined {
   if (!/^(ok|healthy|health|status|success)$/.test(key)) return undefined;
   if (typeof value === 'boolean') return value ? 'healthy' : 'unhealthy';
+  if (value === null && /^(ok|healthy)$/.test(key)) return 'unhealthy';
   if (typeof value === 'string') return verdict_of_text(value) ?? (key === 'status' ? 'warning' : undefined);
   if (typeof value !== 'number') return undefined;
   const has_failed = key === 'status' ? value >= 400 : key !== 'success' && value === 0;

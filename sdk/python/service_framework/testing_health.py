@@ -53,6 +53,8 @@ def _verdict_of_member(key: str, value: Any) -> str | None:
         return None
     if isinstance(value, bool):
         return "healthy" if value else "unhealthy"
+    if value is None and key in ("ok", "healthy"):
+        return "unhealthy"
     if isinstance(value, str):
         return _verdict_of_text(value) or ("warning" if key == "status" else None)
     if isinstance(value, int) and (value >= 400 if key == "status" else key != "success" and value == 0):

@@ -84,6 +84,8 @@ std::optional<CheckVerdict> verdict_of_member(const std::string& key, const Valu
   if (!is_word_in(key, {"ok", "healthy", "health", "status", "success"})) return std::nullopt;
   if (value == Value(true)) return CheckVerdict::healthy;
   if (value == Value(false)) return CheckVerdict::unhealthy;
+  // As from `connection and connection.is_open` without a connection.
+  if (value.is_null() && is_word_in(key, {"ok", "healthy"})) return CheckVerdict::unhealthy;
   if (value.is_string()) {
     const std::optional<CheckVerdict> verdict = verdict_of_text(value);
     return key == "status" ? verdict.value_or(CheckVerdict::warning) : verdict;

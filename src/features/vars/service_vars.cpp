@@ -220,7 +220,8 @@ void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
     reader.was_working = slot->running == nullptr
                              ? !slot->reason
                              : node_.health.health_of(slot->service) <= Health::healthy &&
-                                   !node_.health.is_warming_up(slot->service);
+                                   !node_.health.is_warming_up(slot->service) &&
+                                   slot->running->background().crashed_tasks.empty();
     reader.is_on_trial = is_trial;
     const std::set<std::string> still_unfilled = unfilled_keys(folder);
     reader.has_regained_value =

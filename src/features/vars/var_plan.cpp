@@ -16,6 +16,27 @@
 namespace p2p {
 namespace {
 
+/// A rotation must not succeed while all readers keep the value of a more specific entry.
+Result<void> check_reaches_a_reader(const VarEntry& entry, const VarTable& after,
+                                    const VarRequest::Cluster& cluster) {
+  std::string rival;
+  for (const RuleMachine& machine : cluster.machines) {
+    if (!entry.selection.selects(machine) || !may_read_vars(machine.id, {entry}, cluster.reports)) continue;
+    const VarEntries own = after.entries_on(machine);
+    for (const std::string& service : entry.services) {
+      const auto chosen = choose_var(own, machine.id, entry.name, service);
+      if (!chosen || (*chosen)->version == entry.version || (*chosen)->value == entry.value) return {};
+      rival = (*chosen)->key();
+    }
+  }
+  if (rival.empty()) return {};
+  return fail(
+      Errc::conflict,
+      fmt::format("{}: no running service would get this value, because {} takes precedence; set that entry "
+                  "instead, or add --force to store this one for other machines",
+                  entry.key(), rival));
+}
+
 /// A joining machine chooses its own name.
 Result<void> check_secret_names(const VarEntry& entry, const VarEntries& stored,
                                 const std::vector<RuleMachine>& machines) {
@@ -279,6 +300,10 @@ Result<VarRemarks> VarRequest::plan(VarTable& table, const Cluster& cluster) con
                 "all variables together would exceed 1 MiB; remove those that you no longer need");
   if (auto valid = is_any_lost ? Result<void>() : check_var_exclusions(selection, known, cluster); !valid)
     return fail(valid.error());
+  // `apply` sends `if_match`, and may remove the other entry in its next step.
+  for (const VarEntry& entry : change.entries)
+    if (!is_forced && if_match.empty() && !entry.is_removed && !keeps(entry.name))
+      if (auto valid = check_reaches_a_reader(entry, after, cluster); !valid) return fail(valid.error());
   const std::vector<ChangedVarUse> uses = changed_var_uses(table, after, cluster);
   if (auto valid = check_var_types(uses); !valid) return fail(valid.error());
   if (auto accepted = accept.check(risks); !accepted) return fail(accepted.error());

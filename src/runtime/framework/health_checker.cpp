@@ -250,7 +250,11 @@ void HealthChecker::finish(Copy& copy, const CheckResult& given) {
   if (slot_of(copy)->running->program() != nullptr && loop_.clock().now() - copy.started >= delay)
     delay = std::min(delay, slow_check_pause);
   schedule(copy, delay);
-  for (Done& done : std::exchange(copy.waiting, {})) done(verdict_for_rollout(given));
+  if (copy.waiting.empty()) return;
+  Result<void> verdict = verdict_for_rollout(given);
+  if (const auto crashed = slot_of(copy)->running->background().crashed_tasks; verdict && !crashed.empty())
+    verdict = fail(Errc::unavailable, "its task " + *crashed.begin() + " has crashed; see its log");
+  for (Done& done : std::exchange(copy.waiting, {})) done(verdict);
 }
 
 void HealthChecker::note_result(Copy& copy, const CheckResult& result) {

@@ -32,6 +32,20 @@ bool is_deployed_already(const Deployment& current, const std::string& package) 
   return current.package == package || std::ranges::count(current.canaries | std::views::values, package) > 0;
 }
 
+/// The selected machines, if a copy serves now and all of them are drained.
+std::vector<std::string> drained_successors(const Deployment& next, const FleetNodes& fleet) {
+  std::vector<std::string> drained;
+  bool serves = false;
+  for (const FleetNode& node : fleet) {
+    const bool is_drained = node.row.state == "draining";
+    serves = serves || (!is_drained && node.has_ready(next.service));
+    if (node.is_off || (!next.select.matches(node.row) && !next.canaries.contains(node.id))) continue;
+    if (!is_drained) return {};
+    drained.push_back(node.id);
+  }
+  return serves ? drained : std::vector<std::string>();
+}
+
 }  // namespace
 
 Risks deployment_risks(const Deployment* current, const DeploymentRequest& request, const Deployment& next,
@@ -54,6 +68,11 @@ Risks deployment_risks(const Deployment* current, const DeploymentRequest& reque
          fmt::format("{} runs with the settings of {}, and {} would replace them (another service "
                      "needs its own name)",
                      service, before, after)});
+  if (const std::vector<std::string> ids = drained_successors(next, fleet); !ids.empty())
+    risks.push_back(
+        {Risk::Kind::outage, service,
+         fmt::format("{} would run only on drained machines ({}), and get no calls until they are resumed",
+                     service, names_text(ids))});
   if (std::optional<UpdateGap> gap = update_gap(current, next, fleet); gap && gap->is_risk)
     risks.push_back({Risk::Kind::outage, service, std::move(gap->text)});
   return risks;

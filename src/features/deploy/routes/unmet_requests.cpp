@@ -113,6 +113,20 @@ bool runs_on_no_node(const Deployment& deployment, const DeploymentPage& page) {
          });
 }
 
+/// Empty if a copy on another machine takes the calls.
+std::vector<std::string> only_drained_copies(const Deployment& deployment, const DeploymentPage& page,
+                                             const FleetNodes& fleet) {
+  std::vector<std::string> drained;
+  if (deployment.is_rolling() || deployment.package.empty()) return drained;
+  for (const DeployedNode& row : page.nodes) {
+    const FleetNode* const node = find_node(fleet, row.node_id);
+    if (node == nullptr || !row.wanted || !row.running || row.is_pending) continue;
+    if (node->row.state != "draining") return {};
+    drained.push_back(row.node_id);
+  }
+  return drained;
+}
+
 }  // namespace
 
 std::vector<std::string> unmet_requests(const Deployment& deployment, const DeploymentPage& page,
@@ -123,6 +137,10 @@ std::vector<std::string> unmet_requests(const Deployment& deployment, const Depl
     unmet.push_back(std::move(failure));
   if (runs_on_no_node(deployment, page))
     unmet.push_back(fmt::format("{} {} runs on no node", service, short_hash(deployment.rollout.package)));
+  if (const std::vector<std::string> ids = only_drained_copies(deployment, page, fleet); !ids.empty())
+    unmet.push_back(
+        fmt::format("{} runs only on drained machines ({}), and gets no calls until they are resumed",
+                    service, names_text(ids)));
   if (page.copies && page.copies->shortfall && !deployment.rollout.is_canary)
     unmet.push_back(service + ": " + *page.copies->shortfall);
   const NodeVerdicts verdicts(deployment);

@@ -477,7 +477,9 @@ std::string DeploymentLines::update(const Value& deployment) {
   const bool is_undone = rollout["rolling_back"] == Value(true) || rollout["status"] == Value("rolled_back");
   if (is_undo_ && is_undone && failed > 0) has_stopped_ = true;
   if (is_stopped && !std::exchange(has_stopped_, true)) {
-    if (failed > 0) text += step_text(deployment, step, true);
+    // The copy that has failed may be one of an earlier step.
+    for (std::int64_t each = 1; failed > 0 && each <= step; ++each)
+      if (!read_step(deployment, each).failed.empty()) text += step_text(deployment, each, true);
     if (failed > number_at(rollout, "max_failures"))
       text += fmt::format("rollout stopped: {} of {} nodes failed (--max-failures {})\n", failed,
                           number_at(rollout, "total_count"), number_at(rollout, "max_failures"));
