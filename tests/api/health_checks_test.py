@@ -3,6 +3,7 @@
 import json
 import os
 import signal
+import time
 
 from event_stream import stream
 from health_kit import QUICK_CHECKS, SHOP, UNHEALTHY, HealthCase
@@ -222,7 +223,12 @@ class Checks(HealthCase):
         self.wait_listed("1 of 1 copy unhealthy")
 
     def test_a_healthy_rollout_is_no_problem(self):
-        self.start()
+        self.entry = self.coordinator(verbose=False)
+        workers = []
+        for name in ("first", "second"):  # in one folder, both would load the new version at once
+            (services := self.folders.path / name).mkdir(mode=0o755)
+            workers.append(self.worker(self.entry, args=["--services-dir", str(services)], verbose=False))
+        until(lambda: self.cli("nodes", "-o", "name")[1].count("worker") == 2, "both workers have joined", 60)
         folder = self.folders.path / "till"
         folder.mkdir(mode=0o755)
         source = python_service()["main.py"]
@@ -232,8 +238,9 @@ class Checks(HealthCase):
         self.assertEqual(self.cli("deploy", folder, "--batch", "1", "--healthy-for", "4s", "--detach")[0], 0)
         differed = 0
         while self.entry.get("/deployments/till").json["rollout"]["status"] == "running":
-            differed += self.good.service("till")["program"] != self.bad.service("till")["program"]
+            differed += workers[0].service("till")["program"] != workers[1].service("till")["program"]
             self.assertEqual(self.entry.get("/cluster/problems").json["summary"], [])
+            time.sleep(0.1)
         self.assertGreater(differed, 0)
 
     def test_a_copy_whose_tags_are_full_is_callable_and_announces_its_health(self):
