@@ -120,7 +120,8 @@ async function deploy(word, ...options) {
   mkdirSync(service, { recursive: true });
   const text = `from service_framework import BaseService, service_method\nclass Run(BaseService):\n    @service_method(public=True)\n    async def word(self) -> str:\n        return "${word}"\n`;
   writeFileSync(join(service, 'main.py'), text);
-  const process = spawn(program, ['deploy', service, '--coord', new URL(base).host, '--batch', '1', '--healthy-for', '1s', '--detach', ...options], { cwd: folder, stdio: 'inherit' });
+  const pace = options.includes('--healthy-for') ? [] : ['--healthy-for', '1s'];
+  const process = spawn(program, ['deploy', service, '--coord', new URL(base).host, '--batch', '1', ...pace, '--detach', ...options], { cwd: folder, stdio: 'inherit' });
   const [code] = await once(process, 'exit');
   assert.equal(code, 0);
 }
@@ -133,7 +134,7 @@ test('a rollout shows its steps, goes back and is removed', async () => {
   await page.getByRole('heading', { name: 'clock done' }).waitFor({ timeout: 60_000 });
   await page.getByText('There is no previous version.').waitFor();
   const first = (await row(page, 'web-1').locator('code').first().innerText()).trim();
-  await deploy('two');
+  await deploy('two', '--healthy-for', '8s'); // long enough for a busy browser to show that a step waits
   const steps = page.locator('.steps li');
   await steps.filter({ hasText: 'Step 3' }).getByText('waiting').waitFor();
   await steps.filter({ hasText: 'Step 3' }).getByText('done').waitFor({ timeout: 60_000 });
