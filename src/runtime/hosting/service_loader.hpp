@@ -13,7 +13,7 @@
 
 #include "base/result.hpp"
 #include "framework/service_registry.hpp"
-#include "hosting/accounts/inherited_accounts.hpp"
+#include "hosting/accounts/inherited_versions.hpp"
 #include "hosting/environments/kept_versions.hpp"
 
 namespace p2p {
@@ -53,7 +53,7 @@ class ServiceLoader {
   [[nodiscard]] virtual bool gives_accounts() const = 0;
   [[nodiscard]] virtual Result<void> require_own_account(const std::string& folder) = 0;
 
-  // As in inherited_accounts.hpp.
+  // As in inherited_versions.hpp.
   [[nodiscard]] virtual bool shares_inherited_account(const std::string& /*folder*/) const { return false; }
   /// The folders for which that is true.
   [[nodiscard]] virtual std::vector<std::string> inherited_services() const { return {}; }
@@ -92,6 +92,8 @@ class ServiceLoader {
     ServiceSlot::Lease lease{};
     std::string reason{};
     std::shared_ptr<ProcessFence> fence{};
+    bool may_pass =
+        false;  ///< the failure may end without a change of the service, so the start is tried again
   };
   /// Asked before a process of an exclusive service is started, and repeatedly while it waits.
   std::function<LeaseAnswer(const std::string& folder)> ask_lease;

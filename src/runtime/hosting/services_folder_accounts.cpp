@@ -104,9 +104,9 @@ bool ServicesFolder::misses_launcher() const {
 
 bool ServicesFolder::follow_renewal(const std::string& folder, Renewal step, const std::string& package) {
   const bool changes_types = settings_.inherited_types.follow_renewal(folder, step, package);
-  InheritedAccounts* const inherited = settings_.accounts.inherited.get();
+  InheritedVersions* const inherited = settings_.accounts.inherited.get();
   if (inherited == nullptr) return changes_types;
-  const bool is_by_hand = inherited->follow_renewal(folder, step, InheritedAccounts::by_hand);
+  const bool is_by_hand = inherited->follow_renewal(folder, step, InheritedVersions::by_hand);
   return inherited->follow_renewal(folder, step, package) || is_by_hand || changes_types;
 }
 

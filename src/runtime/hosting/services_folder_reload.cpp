@@ -221,7 +221,7 @@ void ServicesFolder::on_no_program(Folder& at, bool exists) {
     examine_dependents(name);
   }
   if (!exists && settings_.accounts.inherited)
-    settings_.accounts.inherited->forget(name, InheritedAccounts::by_hand);
+    settings_.accounts.inherited->forget(name, InheritedVersions::by_hand);
   if (exists || at.timer != 0 || at.listing != Listing::none) return;
   folders_.erase(name);
 }

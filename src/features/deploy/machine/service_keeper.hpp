@@ -21,7 +21,7 @@
 #include "deploy/reports/service_report.hpp"
 #include "deploy/table/deployment.hpp"
 #include "feature/store_problems.hpp"
-#include "hosting/accounts/inherited_accounts.hpp"
+#include "hosting/accounts/inherited_versions.hpp"
 
 namespace p2p {
 
@@ -61,7 +61,8 @@ class ServiceKeeper final : public StoreProblems {
     std::string why_shared{};
     Instant crashed_at{};  ///< the process of the version in the folder, even if it is being started again
     std::string crash{};   ///< its cause; for a program, followed by the last lines
-    bool is_node_stopping = false;
+    std::string impairment{};  ///< as in ServiceReport
+    bool is_node_stopping = false, has_node_crashed = false;
     bool is_in_process = false;                          ///< as in ServiceReport
     std::optional<bool> has_data{};                      ///< as in ServiceReport
     bool inherits_account = false, is_renewing = false;  ///< as in ServiceLoader
@@ -127,6 +128,7 @@ class ServiceKeeper final : public StoreProblems {
     std::string edits, program_digest;  // as in ServiceVersions::Installed
     Wanted wanted;
     std::string attempt;
+    std::optional<std::string> attempt_at_start;  // whose version was installed when the node started
     std::uint64_t epoch = 0;
     bool is_stale = false;         // it was placed anew, so it must start again
     bool changes_account = false;  // until it has been loaded under the other one

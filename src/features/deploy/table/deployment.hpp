@@ -49,6 +49,9 @@ struct RolloutNode {
 };
 
 struct Rollout {
+  /// As `healthy_for`.
+  static constexpr std::chrono::milliseconds one_check{1};
+
   RolloutStatus status = RolloutStatus::running;
   std::string package{};            ///< the version that is rolled out
   std::size_t step = 0, steps = 0;  ///< the running one, from 1 on; 0 until a release command has succeeded
@@ -66,7 +69,7 @@ struct Rollout {
   bool is_rollback = false;  ///< `deploy rollback` has begun it
   bool is_on_trial = false;  ///< it is done, but no copy has passed yet; see TrialWatch
   bool renews_account =
-      false;  ///< even unchanged files leave an inherited account; see inherited_accounts.hpp
+      false;  ///< even unchanged files leave an inherited account; see inherited_versions.hpp
   std::vector<std::string> kept_nodes{};  ///< they have not returned, because the previous version fails
   bool is_undone_by_user = false;         ///< `deploy rollback` has undone it before it was done
   UnknownMembers unknown{};

@@ -116,7 +116,7 @@ bool has_service_account(const AccountPolicy& policy, const std::string& service
 AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service,
                                 const std::string& version) {
   AccountFacts facts{.launcher = find_launcher(policy)};
-  facts.is_inherited = policy.inherited && policy.inherited->keeps_account(service, version);
+  facts.is_inherited = policy.inherited && policy.inherited->keeps(service, version);
   if (is_account_required(policy, service)) facts.requirement = account_requirement_file(policy, service);
   const AccountRecord record(policy, service);
   if (!record.exists()) return facts;

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "framework/service_settings.hpp"
-#include "hosting/accounts/inherited_accounts.hpp"
+#include "hosting/accounts/inherited_versions.hpp"
 #include "hosting/hosting_result.hpp"
 
 namespace p2p {
@@ -22,7 +22,7 @@ struct AccountPolicy {
   std::string folder{};      ///< nodes/PORT in the state directory
   std::string services_dir{};
   bool is_packaged = false;                        ///< the node runs in the package's systemd unit
-  std::shared_ptr<InheritedAccounts> inherited{};  ///< null unless it does
+  std::shared_ptr<InheritedVersions> inherited{};  ///< null unless it does
 };
 
 enum class LauncherState : std::uint8_t {
@@ -38,7 +38,7 @@ struct AccountFacts {
   std::string own_data{};     ///< the data folder of that account
   std::string stale_data{};   ///< its data_dir from before, if that still has files
   std::string requirement{};  ///< the path of its account_requirement_file, if that exists
-  bool is_inherited = false;  ///< this version is one of the InheritedAccounts
+  bool is_inherited = false;  ///< this version is one of the InheritedVersions
 };
 
 struct AccountChoice {
@@ -57,7 +57,7 @@ struct AccountChoice {
 /// Whether the launcher has created the account, and has not purged it. Any unit would create it again.
 [[nodiscard]] bool has_service_account(const AccountPolicy& policy, const std::string& service);
 
-/// `version`: as in InheritedAccounts; empty for one that is not installed.
+/// `version`: as in InheritedVersions; empty for one that is not installed.
 [[nodiscard]] AccountFacts find_account_facts(const AccountPolicy& policy, const std::string& service,
                                               const std::string& version);
 

@@ -25,7 +25,7 @@ struct AccountChange {
   Log& log;
   AccountPolicy policy;
   std::string folder, name;
-  std::string version{};  ///< as in InheritedAccounts
+  std::string version{};  ///< as in InheritedVersions
 };
 
 /// For ServiceInstance::around_initialize. Each copies the data, awaits `initialize`, and updates the record.

@@ -33,7 +33,7 @@ std::string survey_inherited_types(const AccountPolicy& policy) {
 }  // namespace
 
 InheritedTypes::InheritedTypes()
-    : versions_(std::make_shared<InheritedAccounts>("", [](const std::string& /*text*/) {})) {}
+    : versions_(std::make_shared<InheritedVersions>("", [](const std::string& /*text*/) {})) {}
 
 InheritedTypes::InheritedTypes(const AccountPolicy& policy, Log& log)
     : versions_(open_inherited_versions(
@@ -42,7 +42,7 @@ InheritedTypes::InheritedTypes(const AccountPolicy& policy, Log& log)
 bool InheritedTypes::keeps_text(const std::string& service, const std::string& package,
                                 const ServiceSettings& settings) const {
   return !settings.implied_types.empty() &&
-         versions_->keeps_account(service, package.empty() ? settings.hash : package);
+         versions_->keeps(service, package.empty() ? settings.hash : package);
 }
 
 }  // namespace p2p

@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "hosting/accounts/inherited_accounts.hpp"
+#include "hosting/accounts/inherited_versions.hpp"
 
 namespace p2p {
 
@@ -27,7 +27,7 @@ class InheritedTypes {
   /// `package`: empty for a folder that was not deployed.
   [[nodiscard]] bool keeps_text(const std::string& service, const std::string& package,
                                 const ServiceSettings& settings) const;
-  /// As in InheritedAccounts.
+  /// As in InheritedVersions.
   [[nodiscard]] bool follow_renewal(const std::string& service, Renewal step,
                                     const std::string& package) const {
     return versions_->follow_renewal(service, step, package);
@@ -37,7 +37,7 @@ class InheritedTypes {
   }
 
  private:
-  std::shared_ptr<InheritedAccounts> versions_;
+  std::shared_ptr<InheritedVersions> versions_;
 };
 
 }  // namespace p2p

@@ -42,7 +42,7 @@ struct ExaminationRequest {
 struct ServiceAccount {
   std::optional<AccountPackage> own{};  ///< none: the node's
   AccountChoice choice{};
-  std::string version{};  ///< as in InheritedAccounts
+  std::string version{};  ///< as in InheritedVersions
 
   [[nodiscard]] std::string digest() const { return own ? own->digest : std::string(); }
 };

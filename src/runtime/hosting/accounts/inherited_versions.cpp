@@ -1,4 +1,4 @@
-#include "hosting/accounts/inherited_accounts.hpp"
+#include "hosting/accounts/inherited_versions.hpp"
 
 #include <sstream>
 
@@ -52,7 +52,7 @@ std::string survey_inherited_accounts(const AccountPolicy& policy) {
 
 }  // namespace
 
-InheritedAccounts::InheritedAccounts(std::string_view text, std::function<void(const std::string&)> save)
+InheritedVersions::InheritedVersions(std::string_view text, std::function<void(const std::string&)> save)
     : save_(std::move(save)) {
   std::istringstream lines{std::string(text)};
   for (std::string line; std::getline(lines, line);) {
@@ -62,13 +62,13 @@ InheritedAccounts::InheritedAccounts(std::string_view text, std::function<void(c
   }
 }
 
-bool InheritedAccounts::keeps_account(const std::string& service, const std::string& version) const {
+bool InheritedVersions::keeps(const std::string& service, const std::string& version) const {
   const std::scoped_lock lock(mutex_);
   const auto found = versions_.find({service, version});
   return found != versions_.end() && found->second == State::kept;
 }
 
-bool InheritedAccounts::is_being_renewed(const std::string& service) const {
+bool InheritedVersions::is_being_renewed(const std::string& service) const {
   const std::scoped_lock lock(mutex_);
   for (auto at = versions_.lower_bound({service, ""}); at != versions_.end() && at->first.first == service;
        ++at)
@@ -76,14 +76,14 @@ bool InheritedAccounts::is_being_renewed(const std::string& service) const {
   return false;
 }
 
-std::set<std::string> InheritedAccounts::services() const {
+std::set<std::string> InheritedVersions::services() const {
   const std::scoped_lock lock(mutex_);
   std::set<std::string> names;
   for (const auto& [key, state] : versions_) names.insert(key.first);
   return names;
 }
 
-std::set<std::string> InheritedAccounts::kept_versions(const std::string& service) const {
+std::set<std::string> InheritedVersions::kept_versions(const std::string& service) const {
   const std::scoped_lock lock(mutex_);
   std::set<std::string> kept;
   for (const auto& [key, state] : versions_)
@@ -91,7 +91,7 @@ std::set<std::string> InheritedAccounts::kept_versions(const std::string& servic
   return kept;
 }
 
-bool InheritedAccounts::begin_renewal(const std::string& service, const std::string& version) {
+bool InheritedVersions::begin_renewal(const std::string& service, const std::string& version) {
   const std::scoped_lock lock(mutex_);
   const auto found = versions_.find({service, version});
   if (found == versions_.end() || std::exchange(found->second, State::renewed) == State::renewed)
@@ -100,14 +100,14 @@ bool InheritedAccounts::begin_renewal(const std::string& service, const std::str
   return true;
 }
 
-void InheritedAccounts::confirm_renewal(const std::string& service) {
+void InheritedVersions::confirm_renewal(const std::string& service) {
   if (!is_being_renewed(service)) return;
   const std::scoped_lock lock(mutex_);
   std::erase_if(versions_, [&](const auto& entry) { return entry.first.first == service; });
   save();
 }
 
-bool InheritedAccounts::undo_renewal(const std::string& service) {
+bool InheritedVersions::undo_renewal(const std::string& service) {
   const std::scoped_lock lock(mutex_);
   bool was_renewed = false;
   for (auto at = versions_.lower_bound({service, ""}); at != versions_.end() && at->first.first == service;
@@ -117,7 +117,7 @@ bool InheritedAccounts::undo_renewal(const std::string& service) {
   return was_renewed;
 }
 
-void InheritedAccounts::forget(const std::string& service, const std::string& version) {
+void InheritedVersions::forget(const std::string& service, const std::string& version) {
   const std::scoped_lock lock(mutex_);
   const auto found = versions_.find({service, version});
   if (found == versions_.end() || found->second == State::renewed) return;
@@ -125,7 +125,7 @@ void InheritedAccounts::forget(const std::string& service, const std::string& ve
   save();
 }
 
-void InheritedAccounts::save() const {
+void InheritedVersions::save() const {
   std::string text;
   for (const auto& [key, state] : versions_) {
     text += fmt::format("{} {}", key.first, key.second);
@@ -135,13 +135,13 @@ void InheritedAccounts::save() const {
   save_(text);
 }
 
-bool InheritedAccounts::follow_renewal(const std::string& service, Renewal step, const std::string& version) {
+bool InheritedVersions::follow_renewal(const std::string& service, Renewal step, const std::string& version) {
   if (step == Renewal::begun) return begin_renewal(service, version);
   if (step == Renewal::succeeded) confirm_renewal(service);
   return step == Renewal::undone && undo_renewal(service);
 }
 
-std::shared_ptr<InheritedAccounts> open_inherited_versions(const AccountPolicy& policy, Log& log,
+std::shared_ptr<InheritedVersions> open_inherited_versions(const AccountPolicy& policy, Log& log,
                                                            const InheritedList& list) {
   const std::string file = policy.folder + list.file;
   const auto save = [file, &log, what = list.what](const std::string& text) {
@@ -156,22 +156,22 @@ std::shared_ptr<InheritedAccounts> open_inherited_versions(const AccountPolicy& 
   else if (is_path_present(policy.folder + "/run") || is_path_present(policy.folder + "/data"))
     text = list.survey(policy);
   if (!is_recorded) save(text);
-  return std::make_shared<InheritedAccounts>(text, save);
+  return std::make_shared<InheritedVersions>(text, save);
 }
 
-std::shared_ptr<InheritedAccounts> open_inherited_accounts(const AccountPolicy& policy, Log& log) {
+std::shared_ptr<InheritedVersions> open_inherited_accounts(const AccountPolicy& policy, Log& log) {
   auto inherited =
       open_inherited_versions(policy, log, {inherited_file, "account", &survey_inherited_accounts});
   if (is_path_present(policy.services_dir))  // folders that were removed while the node was stopped
     for (const std::string& service : inherited->services())
       if (!is_path_present(policy.services_dir + '/' + service))
-        inherited->forget(service, InheritedAccounts::by_hand);
+        inherited->forget(service, InheritedVersions::by_hand);
   return inherited;
 }
 
 std::string installed_version(const std::string& services_dir, const std::string& service) {
   const MarkedVersions marked = marked_versions(open_folder(services_dir), service);
-  return marked.is_by_hand ? InheritedAccounts::by_hand : marked.package;
+  return marked.is_by_hand ? InheritedVersions::by_hand : marked.package;
 }
 
 }  // namespace p2p

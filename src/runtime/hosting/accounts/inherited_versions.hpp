@@ -1,8 +1,8 @@
-// InheritedAccounts: the versions of services that ran under the node's account before the upgrade from release 1.5.0. They
-// keep that account until they are deployed again (docs/adr/0091-every-service-has-its-own-account.md).
+// InheritedVersions: the versions of services that keep a default of release 1.5.0 until they are deployed again. One list is
+// for the node's account (docs/adr/0091-every-service-has-its-own-account.md), and one for InheritedTypes.
 //
 // A version is the hash of its package, or `by_hand`. The file has a line "SERVICE VERSION" for each, followed by " renewed"
-// while a rollout tries that version under its own account. InheritedTypes keeps a second list of this kind.
+// while a rollout tries that version with the new default.
 //
 // Threads: any.
 #pragma once
@@ -22,17 +22,17 @@ namespace p2p {
 /// How far the rollout is that deploys a service again, as one node sees it.
 enum class Renewal : std::uint8_t { none, begun, succeeded, undone };
 
-class InheritedAccounts {
+class InheritedVersions {
  public:
   static constexpr const char* by_hand = "by-hand";
 
   /// `save` gets the text of the file after each change.
-  InheritedAccounts(std::string_view text, std::function<void(const std::string&)> save);
+  InheritedVersions(std::string_view text, std::function<void(const std::string&)> save);
 
-  [[nodiscard]] bool keeps_account(const std::string& service, const std::string& version) const;
+  [[nodiscard]] bool keeps(const std::string& service, const std::string& version) const;
   [[nodiscard]] bool is_being_renewed(const std::string& service) const;
   [[nodiscard]] std::set<std::string> services() const;
-  /// Those for which `keeps_account` is true.
+  /// Those for which `keeps` is true.
   [[nodiscard]] std::set<std::string> kept_versions(const std::string& service) const;
 
   /// A rollout brings this version, so it gets its own account for now. False if it had no other.
@@ -67,9 +67,9 @@ struct InheritedList {
 };
 
 /// Reads the file. A node that has run before and lacks it has been upgraded, so the services that it has are inherited.
-[[nodiscard]] std::shared_ptr<InheritedAccounts> open_inherited_versions(const AccountPolicy& policy,
+[[nodiscard]] std::shared_ptr<InheritedVersions> open_inherited_versions(const AccountPolicy& policy,
                                                                          Log& log, const InheritedList& list);
-[[nodiscard]] std::shared_ptr<InheritedAccounts> open_inherited_accounts(const AccountPolicy& policy,
+[[nodiscard]] std::shared_ptr<InheritedVersions> open_inherited_accounts(const AccountPolicy& policy,
                                                                          Log& log);
 /// The version in the service's folder. Reads the disk.
 [[nodiscard]] std::string installed_version(const std::string& services_dir, const std::string& service);
