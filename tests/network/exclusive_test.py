@@ -48,6 +48,18 @@ class Exclusive(NetworkCase):
         self.assertIn("another copy keeps running on web1", failed.stdout + failed.stderr)
         self.assertEqual(self.solo.pids("imports"), [manual.pid])
 
+    def test_a_copy_that_has_failed_for_another_starts_when_that_is_gone(self) -> None:
+        self.net = self.enterContext(cluster("hub", "web1", "web2"))
+        self.hub, other = self.net["hub"], self.net["web1"]
+        self.solo = Solo(self.net.folder, lambda: "\n\n".join(each.text()[-3000:] for each in self.net.all.values()))
+        draft = self.solo.write(other.home, "isolation = 'process'")
+        done("chown", "-R", other.user, draft)
+        folder = draft.rename(other.home / "services/solo")
+        self.solo.next_run()
+        self.hub.run("deploy", self.solo.write(self.hub.home), "--copies", "1", "--node", "web2", "--no-rollback", code=7)
+        shutil.rmtree(folder)
+        self.assertEqual(self.solo.next_run(90).node, "web2")
+
     def install_by_hand(self) -> None:
         draft = self.solo.write(self.hub.home)
         done("chown", "-R", self.hub.user, draft)

@@ -13,8 +13,9 @@ struct NodeFacts {
   Endpoint listen;
   WallTime started_wall{};
   Instant started{};
-  std::string hostname{};  ///< the exception: the main loop updates it once a second
-  std::string instance{};  ///< the gossip tag `inst`, which differs after each start
+  std::string hostname{};    ///< the exception: the main loop updates it once a second
+  std::string instance{};    ///< the gossip tag `inst`, which differs after each start
+  bool has_crashed = false;  ///< its previous run did not end in an orderly way
 };
 
 }  // namespace p2p

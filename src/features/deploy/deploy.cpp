@@ -129,6 +129,7 @@ void add_program_state(DeployContext& node, const ServiceSlot& slot, ServiceKeep
 ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, const std::string& name) {
   ServiceKeeper::Loaded loaded = loaded_service(node, name);
   loaded.is_node_stopping = node.is_stopping;
+  loaded.has_node_crashed = node.facts.has_crashed;
   loaded.inherits_account = node.loader.shares_inherited_account(name);
   loaded.inherits_types = node.loader.has_inherited_types(name);
   loaded.inherited_versions = node.loader.inherited_versions(name);
@@ -160,6 +161,7 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, co
       .is_warming_up = node.health.is_warming_up(slot->service),
       .is_unhealthy = node.health.health_of(slot->service) == Health::unhealthy,
       .is_on_hold = is_on_hold};
+  loaded.impairment = node.health.impairment(slot->service);
   if (runs)
     loaded.detail = node.health.last_failure(slot->service);
   else if (is_returning && was_stopped && !is_on_hold)

@@ -92,7 +92,7 @@ class LeasesFeature final : public Feature {
       const OtherCopies::Verdict others = search_.look(folder);
       if (others.is_final) {
         search_.end(folder);
-        return {none, others.obstacle};
+        return {.lease = none, .reason = others.obstacle, .may_pass = true};
       }
       if (why.empty()) why = others.obstacle;
     }

@@ -55,6 +55,7 @@ InheritedState::InheritedState(const StateDir& state, const std::string& home,
 void InheritedState::tick(Instant now) {
   constexpr InheritedFaults::Fault store = InheritedFaults::Fault::store;
   if (!first_tick_) first_tick_ = now;
+  if (now - *first_tick_ >= InheritedFaults::end_after) faults_.forget_unseen();
   const bool is_surveying = is_first_start_ && now - *first_tick_ < first_store_survey;
   if (!store_sizes_ || (!is_surveying && faults_.names(store).empty())) return;
   std::set<std::string> full;

@@ -36,6 +36,11 @@ Result<void> verdict_for_rollout(const CheckResult& result) {
   return fail(Errc::unavailable, (result.status.empty() ? "" : result.status + ": ") + result.reason);
 }
 
+std::string crashed_task_text(LiveService& live) {
+  const std::set<std::string> crashed = live.background().crashed_tasks;
+  return crashed.empty() ? "" : "its task " + *crashed.begin() + " has crashed";
+}
+
 }  // namespace
 
 struct HealthChecker::Copy final : CallReceiver {
@@ -252,8 +257,8 @@ void HealthChecker::finish(Copy& copy, const CheckResult& given) {
   schedule(copy, delay);
   if (copy.waiting.empty()) return;
   Result<void> verdict = verdict_for_rollout(given);
-  if (const auto crashed = slot_of(copy)->running->background().crashed_tasks; verdict && !crashed.empty())
-    verdict = fail(Errc::unavailable, "its task " + *crashed.begin() + " has crashed; see its log");
+  if (const std::string crashed = crashed_task_text(*slot_of(copy)->running); verdict && !crashed.empty())
+    verdict = fail(Errc::unavailable, crashed + "; see its log");
   for (Done& done : std::exchange(copy.waiting, {})) done(verdict);
 }
 
@@ -327,6 +332,16 @@ bool HealthChecker::is_warming_up(std::string_view service) const {
 std::string HealthChecker::last_failure(std::string_view service) const {
   const Copy* const copy = find(service);
   return copy == nullptr ? std::string() : copy->last_failure;
+}
+
+std::string HealthChecker::impairment(std::string_view service) const {
+  const Copy* const copy = find(service);
+  if (copy == nullptr) return {};
+  if (std::string crashed = crashed_task_text(*slot_of(*copy)->running); !crashed.empty()) return crashed;
+  for (const auto& [name, failures] : copy->methods)
+    if (failures.last_calls.is_broken(loop_.clock().now()))
+      return "its method " + name + " fails nearly all of its calls";
+  return {};
 }
 
 bool HealthChecker::awaits_first_result() const {

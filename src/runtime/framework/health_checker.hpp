@@ -65,6 +65,8 @@ class HealthChecker {
   [[nodiscard]] bool is_warming_up(std::string_view service) const;
   /// The reason of the running generation's last failed check, or empty.
   [[nodiscard]] std::string last_failure(std::string_view service) const;
+  /// "its method price fails nearly all of its calls", or the same for a crashed task; usually empty.
+  [[nodiscard]] std::string impairment(std::string_view service) const;
   /// Whether the first check of some service has no result yet.
   [[nodiscard]] bool awaits_first_result() const;
   /// Why calls should avoid the service: it is unhealthy, or has not passed yet. Otherwise empty.

@@ -66,6 +66,13 @@ void InheritedFaults::observe(Fault fault, const std::string& name, const std::s
   }
 }
 
+void InheritedFaults::forget_unseen() {
+  const auto is_unseen = [](const auto& entry) {
+    return entry.first.first != Fault::store && entry.second.version == unknown_fault_version;
+  };
+  if (std::erase_if(entries_, is_unseen) > 0) save();
+}
+
 bool InheritedFaults::covers(Fault fault, const std::string& name) const {
   const auto found = entries_.find({fault, name});
   return found != entries_.end() && found->second.is_current;

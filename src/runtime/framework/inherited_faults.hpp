@@ -36,6 +36,8 @@ class InheritedFaults {
   /// Call it regularly with what is running. `version` is one word.
   void observe(Fault fault, const std::string& name, const std::string& version, bool is_present,
                Instant now);
+  /// Ends the entries of services that have not run since the upgrade, so that a later version inherits nothing.
+  void forget_unseen();
 
   /// Whether the version that was observed last has inherited the fault.
   [[nodiscard]] bool covers(Fault fault, const std::string& name) const;

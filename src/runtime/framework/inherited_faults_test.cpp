@@ -27,6 +27,18 @@ TEST_F(InheritedFaultsTest, a_fault_belongs_to_the_version_of_the_upgrade_also_a
   EXPECT_FALSE(faults.covers(Fault::check, "mail"));
 }
 
+TEST_F(InheritedFaultsTest, a_service_that_has_not_run_since_the_upgrade_passes_nothing_on) {
+  file += InheritedFaults::text_for({"mail"});
+  InheritedFaults faults = reopened();
+  faults.add(Fault::store, "mail");
+  faults.observe(Fault::task, "shop", "v1", true, at(0));
+  faults.forget_unseen();
+  faults.observe(Fault::task, "mail", "v2", true, at(600));
+  EXPECT_FALSE(faults.covers(Fault::task, "mail"));
+  EXPECT_TRUE(reopened().covers(Fault::task, "shop"));
+  EXPECT_TRUE(reopened().covers(Fault::store, "mail"));
+}
+
 TEST_F(InheritedFaultsTest, a_fault_ends_when_it_has_been_absent_without_a_break) {
   InheritedFaults faults = reopened();
   for (int minute = 0; minute <= 19; ++minute)

@@ -124,6 +124,11 @@ void ServicesFolder::wait_for_lease(Folder& at, ExaminationResult result, const 
     discard(result);
     at.job = 0;
     at.starting.reset();
+    if (answer.may_pass) {
+      at.code.clear();
+      registry_.report_start_failure(at.name, {"lease", answer.reason, {}, 0, 0, {}});
+      return on_work_done(at);
+    }
     if (answer.lease == none) return on_failure(at, {"lease", answer.reason, {}, 0, 0, {}});
     const Request request = at.is_installed ? Request::load : at.request;
     stop_service(at, answer.reason, elsewhere);

@@ -42,6 +42,7 @@ class Host final : private NotificationSink {
   [[nodiscard]] bool is_draining() const { return is_drained_ || deploy_->drain.is_moving(); }
   /// The process that gets the calls of the service, if it is ready for them; otherwise null.
   [[nodiscard]] const Process* ready_process(const std::string& service) const;
+  [[nodiscard]] bool is_rolling(const std::string& service) const { return placements_->is_rolling(service); }
   [[nodiscard]] bool is_unhealthy(const std::string& service) const {
     return health_.health_of(service) == Health::unhealthy;
   }

@@ -145,12 +145,13 @@ void check_planned_work(World& world, const Machine& machine, bool is_plain_succ
                     keeps_available ? "although that was not accepted" : "and reported plain success"));
 }
 
-/// The machines themselves list an unhealthy copy, and the copies of a service that was deployed without a number.
+/// The machines themselves list an unhealthy copy, and the copies of a service that was deployed without a number. A running
+/// rollout is no problem; it fails by itself if its copies do not start.
 void ShortfallWatch::check(const Workload& workload, bool is_deployed) {
   constexpr std::chrono::seconds longest_unlisted{70};
   const bool is_short = is_deployed && world_.serving(workload.name).size() < workload.copies;
   const Host* const writer = is_short ? world_.writer() : nullptr;
-  if (writer == nullptr) {
+  if (writer == nullptr || writer->is_rolling(workload.name)) {
     unlisted_since_.erase(workload.name);
     return;
   }

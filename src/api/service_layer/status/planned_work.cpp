@@ -17,8 +17,7 @@ bool is_being_replaced(const ReportedState& state) {
 bool is_step_of_rollout(const ProblemRow& row) {
   if (row.id.is(ProblemCode::service_not_running) || row.id.is(ProblemCode::service_impaired))
     return is_being_replaced(row.state);
-  return row.id.is(ProblemCode::service_versions_differ) || row.id.is(ProblemCode::service_runs_nowhere) ||
-         row.id.is(ProblemCode::copies_missing);
+  return row.id.is(ProblemCode::service_versions_differ) || row.id.is(ProblemCode::service_runs_nowhere);
 }
 
 }  // namespace
@@ -27,6 +26,14 @@ void drop_planned_work(ProblemList& list, const Value& deployments) {
   std::erase_if(list.problems, [&](const ProblemRow& row) {
     return is_step_of_rollout(row) && deployments[row.id.scope.service]["is_rolling"] == Value(true);
   });
+}
+
+void drop_planned_start(ProblemList& list, const Value& deployments) {
+  const auto is_rolling = [&](const std::string& folder) {
+    return deployments[folder]["is_rolling"] == Value(true);
+  };
+  if (list.starting.empty() || !std::ranges::all_of(list.starting, is_rolling)) return;
+  std::erase_if(list.summary, [](const Problem& row) { return row.id.is(ProblemCode::node_starting); });
 }
 
 }  // namespace p2p

@@ -9,5 +9,7 @@ namespace p2p {
 
 /// Removes the rows that only describe a running rollout. `deployments`: DeploymentReader::outlines.
 void drop_planned_work(ProblemList& list, const Value& deployments);
+/// The same for `list.summary`: a node counts as starting while a rollout starts a service on it that has no running copy.
+void drop_planned_start(ProblemList& list, const Value& deployments);
 
 }  // namespace p2p

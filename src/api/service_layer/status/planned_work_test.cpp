@@ -12,12 +12,15 @@ bool is_kept_in_rollout(const ProblemRow& row, bool is_rolling = true) {
 }
 
 TEST(PlannedWork, only_a_running_rollout_of_that_service_excuses_different_versions_and_gaps) {
-  for (const ProblemCode code : {ProblemCode::service_versions_differ, ProblemCode::service_runs_nowhere,
-                                 ProblemCode::copies_missing}) {
+  for (const ProblemCode code : {ProblemCode::service_versions_differ, ProblemCode::service_runs_nowhere}) {
     EXPECT_FALSE(is_kept_in_rollout(ProblemRow::of(make_problem(code, {"shop"}))));
     EXPECT_TRUE(is_kept_in_rollout(ProblemRow::of(make_problem(code, {"shop"})), false));
     EXPECT_TRUE(is_kept_in_rollout(ProblemRow::of(make_problem(code, {"mail"}))));
   }
+}
+
+TEST(PlannedWork, too_few_machines_for_the_copies_stay_a_problem) {
+  EXPECT_TRUE(is_kept_in_rollout(ProblemRow::of(make_problem(ProblemCode::copies_missing, {"shop"}))));
 }
 
 TEST(PlannedWork, a_copy_that_fails_or_is_disabled_stays_a_problem) {

@@ -48,11 +48,11 @@ void read_problems(NodeView& node, const Clock& clock, BroadcastOrigin origin, c
     const Value status = node.problem_context();
     if (is_whole) problems->expect_running(status["expected"], status["nodes"]);
     ProblemList list = problems->take(status["nodes"]);
-    // Without a coordinator, no rollout advances.
-    if (status["cluster"]["network_health"]["coordinator_available"] != Value(false))
-      drop_planned_work(list, status["deployments"]);
+    const bool can_advance = status["cluster"]["network_health"]["coordinator_available"] != Value(false);
+    if (can_advance) drop_planned_work(list, status["deployments"]);
     list.nodes = std::move(accounts);
     list.summary = problem_summary(status, list, clock.wall());
+    if (can_advance) drop_planned_start(list, status["deployments"]);
     add_problem_advice(list, status["mutes"]);
     add_problem_fixes(list, status["deployments"]);
     if (!is_whole) keep_problems_of(asked, list.summary);

@@ -36,6 +36,8 @@ void ServiceKeeper::keep(const std::vector<Order>& orders) {
     service.edits = found == installed.end() ? "" : found->edits;
     service.program_digest = found == installed.end() ? "" : found->program_digest;
     if (is_new) service.loaded = service.installed;  // the node has loaded it at its start
+    if (is_new && order.wanted == Wanted{Kind::package, service.installed})
+      service.attempt_at_start = order.attempt;
     if (is_new || service.wanted != order.wanted ||
         (order.is_deploying && service.attempt != order.attempt)) {
       service.is_repeated =
@@ -279,6 +281,7 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
   ServiceReport report{.service = name};
   report.is_node_stopping = loaded.is_node_stopping;
   report.is_in_process = loaded.is_in_process;
+  report.impairment = loaded.impairment;
   report.has_data = loaded.has_data;
   report.is_by_hand = !is_ours && loaded.state != LoadedState::absent;
   report.inherits_account = loaded.inherits_account;
@@ -325,6 +328,12 @@ ServiceReport ServiceKeeper::report(const std::string& name) const {
     if (service.is_deploying && loaded.crashed_at > service.wanted_since) {
       report.error = first_line(loaded.crash);
       report.output = lines_after_cause(loaded.crash);
+      return ServiceState::failed;
+    }
+    // The node may return before anybody has missed it.
+    if (service.is_deploying && loaded.has_node_crashed && loaded.is_in_process &&
+        service.attempt_at_start == service.attempt && !has_requested_load(name)) {
+      report.error = crash_of_node;
       return ServiceState::failed;
     }
     if (loaded.state == LoadedState::absent && now - service.loaded_at > until_noticed) {

@@ -34,8 +34,10 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
   phase_ = Phase::asking;
   status_.is_asking = true;
   if (!wait_) wait_.emplace(options_.longest_wait, now, options_.is_impatient);
-  return ReservationRequest{.claims = {{.node = node_.id, .insists = wait_->insists(now)}},
-                            .accept = options_.accept};
+  ReservationRequest request{.claims = {{.node = node_.id, .insists = wait_->insists(now)}},
+                             .accept = options_.accept};
+  request.accept.add(passing_accept_);
+  return request;
 }
 
 /// Whether the table still shows how the previous drain has ended.
@@ -76,8 +78,12 @@ void Drain::finish(Instant now) {
           " has ended, because the replacement runs the deployed version; it needs no `deploy rollback`");
 }
 
+Drain::Drain(Node node, const NodeDrain::DrainOptions& options) : node_(std::move(node)), options_(options) {
+  if (!options.is_lasting) std::swap(options_.accept, passing_accept_);
+}
+
 void Drain::join(const NodeDrain::DrainOptions& more) {
-  options_.accept.add(more.accept);
+  (more.is_lasting ? options_.accept : passing_accept_).add(more.accept);
   options_.is_lasting = options_.is_lasting || more.is_lasting;
 }
 

@@ -29,7 +29,7 @@ class Drain {
     std::function<bool(const std::string& service)> is_removing;
   };
 
-  Drain(Node node, NodeDrain::DrainOptions options) : node_(std::move(node)), options_(std::move(options)) {}
+  Drain(Node node, const NodeDrain::DrainOptions& options);
 
   /// Call it once a second, and when the table has changed. Returns what to ask the writer.
   [[nodiscard]] std::optional<ReservationRequest> advance(const DeploymentTable& table, Instant now);
@@ -40,6 +40,8 @@ class Drain {
   void note_unlisted(Instant now) { unlisted_at_ = now; }
   /// A second request adds its acceptances, and may make the drain lasting.
   void join(const NodeDrain::DrainOptions& more);
+  /// The reboot that shared this drain has ended, so what it has accepted no longer applies.
+  void end_passing_request() { passing_accept_ = {}; }
   /// For a drain that its node's restart has interrupted: the copies need time to start and to be reported again.
   void pause_until(Instant end);
 
@@ -64,7 +66,8 @@ class Drain {
                                         Instant now) const;
 
   Node node_;
-  NodeDrain::DrainOptions options_;
+  NodeDrain::DrainOptions options_;  // `accept`: only of lasting requests
+  Acceptance passing_accept_;
   Phase phase_ = Phase::beginning;
   NodeDrain::DrainStatus status_;
   std::map<std::string, Leaving> services_;  // whose copies have to leave

@@ -60,7 +60,9 @@ void Drainer::set_drained(bool is_drained) {
     begin_drain({}).finish(node_.clock.now());
     save();
     refuse_calls_(true);
-  } else if (!is_lasting()) {
+  } else if (is_lasting()) {
+    drain_->end_passing_request();
+  } else {
     end_drain();
   }
 }

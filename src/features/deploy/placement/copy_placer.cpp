@@ -94,6 +94,7 @@ std::string CopyPlacer::shortfall(const Deployment& deployment, const FleetNodes
            (is_isolated(fleet) ? "; nothing is moved while the coordinator reaches no other node" : "");
   const auto since = short_since_.find(deployment.service);
   if (!deployment.copies || since == short_since_.end() || now - since->second < longest_unready) return {};
+  if (deployment.is_rolling()) return {};  // the rollout judges the copies that it starts
   std::vector<std::string> causes;
   for (const FleetNode& node : fleet) {
     if (!deployment.epochs.contains(node.id)) continue;

@@ -34,6 +34,23 @@ KnownCopy known_copy(const Deployment& deployment, const FleetNode& node, Instan
   return {node.id, ready, {}, is_drained, !report->stated_readiness};
 }
 
+/// A copy with a broken method or a crashed task cannot stand in for one that works. If all copies have such a fault, they
+/// still do the rest of the service's work, and count as ready.
+void discount_impaired_copies(ServiceCopies& service, const FleetNodes& fleet) {
+  const auto impairment = [&](const KnownCopy& copy) {
+    return copy.state == KnownCopy::State::ready
+               ? find_node(fleet, copy.node)->report(service.service)->impairment
+               : std::string();
+  };
+  const auto works = [&](const KnownCopy& copy) { return copy.serves() && impairment(copy).empty(); };
+  if (std::ranges::none_of(service.copies, works)) return;
+  for (KnownCopy& copy : service.copies)
+    if (std::string reason = impairment(copy); !reason.empty()) {
+      copy.state = KnownCopy::State::unready;
+      copy.reason = std::move(reason);
+    }
+}
+
 /// A rollout may be replacing a service of another kind, and a version that is still starting ends with its node.
 bool outlives_nodes(const Deployment& deployment, const FleetNodes& fleet) {
   return deployment.programs.contains(deployment.package) && !deployment.is_exclusive() &&
@@ -100,6 +117,7 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
           service.absent_spares.push_back(node.id);
       }
     }
+    discount_impaired_copies(service, fleet);
   }
   return all;
 }

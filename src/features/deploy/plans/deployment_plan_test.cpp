@@ -491,7 +491,10 @@ TEST(RollbackPlan, a_failure_stops_it_until_it_is_resumed_or_undone) {
     EXPECT_EQ(cluster.run(cluster.rollback()), "112");
     EXPECT_EQ(cluster.current.value().rollout.status, RolloutStatus::failed);
     DeploymentRollback request;
-    if (is_resumed) request.max_failures = Batch{1};
+    if (is_resumed)
+      cluster.broken.clear();
+    else
+      request.to = "2";
     EXPECT_EQ(cluster.run(cluster.rollback(request)), is_resumed ? "111" : "222");
     EXPECT_EQ(cluster.current.value().previous().at(0).front(), is_resumed ? '0' : '1');
   }

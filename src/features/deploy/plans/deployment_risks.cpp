@@ -32,7 +32,8 @@ bool is_deployed_already(const Deployment& current, const std::string& package) 
   return current.package == package || std::ranges::count(current.canaries | std::views::values, package) > 0;
 }
 
-/// The selected machines, if a copy serves now and all of them are drained.
+}  // namespace
+
 std::vector<std::string> drained_successors(const Deployment& next, const FleetNodes& fleet) {
   std::vector<std::string> drained;
   bool serves = false;
@@ -45,8 +46,6 @@ std::vector<std::string> drained_successors(const Deployment& next, const FleetN
   }
   return serves ? drained : std::vector<std::string>();
 }
-
-}  // namespace
 
 Risks deployment_risks(const Deployment* current, const DeploymentRequest& request, const Deployment& next,
                        const FleetNodes& fleet) {

@@ -14,4 +14,7 @@ namespace p2p {
 [[nodiscard]] Risks deployment_risks(const Deployment* current, const DeploymentRequest& request,
                                      const Deployment& next, const FleetNodes& fleet);
 
+/// The selected machines, if a copy serves now and all of them are drained.
+[[nodiscard]] std::vector<std::string> drained_successors(const Deployment& next, const FleetNodes& fleet);
+
 }  // namespace p2p

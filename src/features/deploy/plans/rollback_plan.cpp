@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "archive/package.hpp"
+#include "deploy/plans/deployment_risks.hpp"
 #include "deploy/plans/plan_nodes.hpp"
 #include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollback_steps.hpp"
@@ -15,6 +16,8 @@
 
 namespace p2p {
 namespace {
+
+constexpr std::chrono::milliseconds longest_rollback_watch{10'000};
 
 /// Lets the nodes of a rollout that is being undone return in other batches. Copies that do not work go first.
 void regroup_return(Deployment& next, const Batch& batch, const FleetNodes& fleet) {
@@ -61,7 +64,7 @@ bool is_unfinished_rollout(const Deployment& current) {
 ///  1. Version 3 fails, and the nodes return to version 2 by themselves.
 ///  2. The pipeline sees the failure, and runs `deploy rollback`. That would bring version 1.
 ///
-/// One that has stopped halfway, or has left working copies as canaries, can be continued or undone.
+/// One that has stopped halfway, or has left working copies as canaries, can be continued.
 bool has_just_rolled_back(const Deployment& current) {
   const Rollout& rollout = current.rollout;
   if (rollout.status == RolloutStatus::rolled_back)
@@ -192,8 +195,7 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
       request.to.empty() ? Result<std::string>("") : find_rollback_target(current, request.to);
   if (!target) return fail(target.error());
   const bool has_stopped = current.rollout.status == RolloutStatus::failed;
-  const bool is_resumed =
-      has_stopped && current.rollout.is_rollback && request.max_failures && target->empty();
+  const bool is_resumed = has_stopped && current.rollout.is_rollback && target->empty();
   if (current.is_rolling() || (has_stopped && !is_resumed)) return plan_stop(current, request, fleet, author);
   Deployment::Canaries canaries = is_resumed && current.before ? current.before->canaries : current.canaries;
   if (!target->empty() && *target != current.package)
@@ -213,12 +215,16 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
       chosen.push_back(&node);
   const auto live = static_cast<std::size_t>(std::ranges::count(chosen, false, &FleetNode::is_off));
   next.rollout = {
-      .healthy_for = std::chrono::milliseconds(1),  // one passed check
+      .healthy_for = std::clamp(current.rollout.healthy_for, Rollout::one_check, longest_rollback_watch),
       .may_roll_back = false,
       .nodes = steps_for(chosen, next, request.batch.value_or(default_rollback_batch(current, next, live))),
       .removes = nodes_losing_service(current, next, fleet),
       .batch = current.rollout.batch,
       .is_rollback = true};
+  if (const std::vector<std::string> drained = drained_successors(next, fleet); !drained.empty())
+    return fail(Errc::conflict, fmt::format("{} would return only to drained machines ({}), and get no "
+                                            "calls; first run `p2p_admin resume {}`",
+                                            next.service, names_text(drained), drained.front()));
   skip_disabled_copies(next, fleet);
   next.rollout.max_failures =
       tolerated_failures(next, chosen, request.max_failures.value_or(Batch()).limit(live));

@@ -114,6 +114,7 @@ Value ServiceReport::to_value() const {
   if (!inherited_versions.empty())
     value.set("inherited_versions", Array(inherited_versions.begin(), inherited_versions.end()));
   if (is_in_process) value.set("in_process", true);
+  if (!impairment.empty()) value.set("impairment", impairment);
   if (has_data) value.set("has_data", *has_data);
   return value;
 }
@@ -146,6 +147,7 @@ Result<ServiceReport> ServiceReport::parse(const Value& value) {
         .is_changing_account = value["changing_account"].get<bool>(),
         .inherited_versions = versions_in(value["inherited_versions"]),
         .is_in_process = value["in_process"].get<bool>(),
+        .impairment = value["impairment"].get<std::string>().substr(0, 500),
         .output = value["output"].get<std::string>().substr(0, 4096),
         .is_stopping = value["stopping"].get<bool>(),
         .ends_with_node = value["ends_with_node"].get<bool>(),

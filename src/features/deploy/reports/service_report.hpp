@@ -32,6 +32,9 @@ enum class DrainStage { none, leaving, idle };
   return end == std::string::npos ? std::string() : message.substr(end + 1);
 }
 
+inline constexpr std::string_view crash_of_node =
+    "the node went down while the new version was running in its process; see its log for the cause";
+
 struct ServiceReport {
   std::string service;
   std::string package{};  ///< that is installed; empty: none
@@ -59,6 +62,7 @@ struct ServiceReport {
   bool is_changing_account = false;  ///< a rollback would have to give it that account again, or is doing so
   std::set<std::string> inherited_versions{};  ///< the packages that get the node's account there
   bool is_in_process = false;  ///< it runs in the process of its node, so its crash would end the node
+  std::string impairment{};    ///< as in HealthChecker; it may be ready all the same
   // Only of programs.
   std::string output{};         ///< the last lines of one that has failed
   bool is_stopping = false;     ///< some version still lingers or stops

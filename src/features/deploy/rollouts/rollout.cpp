@@ -20,6 +20,17 @@ void end_node(RolloutNode& node, Outcome outcome, std::string error = {}) {
   node.error = std::move(error);
 }
 
+/// Only the first failure keeps its output.
+void end_failed_node(RolloutNode& node, const Rollout& rollout, const ServiceReport& report) {
+  if (rollout.count(Outcome::failed) == 0) node.output = report.output;
+  end_node(node, Outcome::failed, report.error.empty() ? "the service is not running" : report.error);
+}
+
+/// A rollback is urgent, so its batches follow each other after one passed check. Only its end is watched for longer.
+std::chrono::milliseconds time_to_stay_healthy(const Rollout& rollout) {
+  return rollout.is_rollback && rollout.step < rollout.steps ? Rollout::one_check : rollout.healthy_for;
+}
+
 /// A proxy that cannot load its list reaches only the copies that have not been replaced:
 ///
 ///  1. web-1 starts the new version on a new port. nginx refuses its reload, and keeps the old ports.
@@ -203,22 +214,23 @@ void RolloutWatch::judge_again(RolloutNode& node, const Deployment& deployment, 
   const bool has_version = progress.has_report && report.package == deployment.rollout.package &&
                            is_about_rollout(report, deployment);
   if (progress.has_report) reported_[node.id] = now;
-  if (progress.has_report || progress.is_stopped()) in_process_.erase(node.id);
+  if (progress.is_stopped() || (progress.has_report && report.state != ServiceState::starting))
+    in_process_.erase(node.id);
   if (progress.is_stopped()) return;
   if (has_version && report.is_in_process && !progress.is_roaming) in_process_.insert(node.id);
   if (progress.presence == Presence::gone && node.outcome == Outcome::good && in_process_.contains(node.id))
-    return end_node(
-        node, Outcome::failed,
-        "the node went down while the new version was running in its process; see its log for the cause");
-  if (!has_version || report.state != ServiceState::failed || is_kept_from_running(report.readiness()))
-    return;
-  if (deployment.rollout.count(Outcome::failed) == 0) node.output = report.output;
-  end_node(node, Outcome::failed, report.error.empty() ? "the service is not running" : report.error);
+    return end_node(node, Outcome::failed, std::string(crash_of_node));
+  if (has_version && report.state == ServiceState::failed && !is_kept_from_running(report.readiness()))
+    end_failed_node(node, deployment.rollout, report);
 }
 
-/// A writer that has just taken over must hear of a crash before it ends the rollout.
+/// A writer that has just taken over must hear of a crash before it ends the rollout. A node that has restarted can tell
+/// only once it has loaded the service.
 bool RolloutWatch::awaits_report(const RolloutNode& node, const NodeProgress& progress, Instant now) const {
-  if (node.outcome != Outcome::good || progress.has_report || progress.is_roaming) return false;
+  if (node.outcome != Outcome::good || progress.is_roaming) return false;
+  if (progress.has_report)
+    return in_process_.contains(node.id) && progress.report.state == ServiceState::starting &&
+           now - since_ <= longest_return;
   if (progress.presence != Presence::alive && progress.presence != Presence::unknown) return false;
   const auto last = reported_.find(node.id);
   return now - (last == reported_.end() ? since_ : last->second) <= longest_silence;
@@ -273,13 +285,9 @@ void RolloutWatch::judge_report(RolloutNode& node, const Deployment& deployment,
     return end_node(node, Outcome::failed,
                     fmt::format("the node has not accepted the deployment within {} s; see its log",
                                 longest_unaware.count()));
-  if (knows_it && report.state == ServiceState::failed) {
-    if (rollout.count(Outcome::failed) == 0) node.output = report.output;
-    return end_node(node, Outcome::failed,
-                    report.error.empty() ? "the service is not running" : report.error);
-  }
+  if (knows_it && report.state == ServiceState::failed) return end_failed_node(node, rollout, report);
   if (knows_it && has_package && report.state == ServiceState::running && !report.is_stopping &&
-      report.healthy_for >= rollout.healthy_for)
+      report.healthy_for >= time_to_stay_healthy(rollout))
     end_running_node(node, deployment, report);
 }
 

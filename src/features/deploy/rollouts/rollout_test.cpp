@@ -411,6 +411,31 @@ TEST(Rollout, a_node_of_an_earlier_step_that_dies_with_the_version_in_its_proces
   }
 }
 
+TEST(Rollout, it_does_not_end_before_a_restarted_node_has_loaded_the_version_into_its_process) {
+  Fleet fleet({"a", "b"});
+  fleet.passes("a");
+  fleet.nodes["a"].report.is_in_process = true;
+  EXPECT_FALSE(fleet.advance());
+  fleet.runs("a", "new");
+  fleet.nodes["a"].report.state = ServiceState::starting;
+  fleet.runs("b", "new", 10s);
+  EXPECT_FALSE(fleet.advance());
+  fleet.fails("a", "the node went down");
+  EXPECT_TRUE(fleet.advance());
+  EXPECT_TRUE(fleet.rollout().is_rolling_back);
+}
+
+TEST(Rollout, only_the_last_batch_of_a_rollback_is_watched_for_longer_than_one_check) {
+  Fleet fleet({"a", "b"});
+  fleet.rollout().is_rollback = true;
+  fleet.runs("a", "new", 1ms);
+  EXPECT_TRUE(fleet.advance());
+  fleet.runs("b", "new", 9s);
+  EXPECT_FALSE(fleet.advance());
+  fleet.passes("b");
+  EXPECT_EQ(fleet.rollout().status, RolloutStatus::done);
+}
+
 TEST(Rollout, a_rollback_of_unchanged_files_stops_when_a_copy_fails_under_the_account_of_its_node) {
   for (const bool works : {true, false}) {
     Fleet fleet({"a", "b", "c"});

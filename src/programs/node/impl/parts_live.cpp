@@ -142,7 +142,7 @@ void P2PAdminSystem::Parts::listen_on_api_socket() {
   const std::filesystem::path name = api_socket(listen.port);
   const std::string path = state->path() / name;
   const auto folder = state->directory(name.parent_path().native());
-  (void)::unlink(path.c_str());  // it may be the stand-in of an earlier start
+  facts.has_crashed = ::unlink(path.c_str()) == 0;  // a node that stops removes its socket
   Result<void> listens = folder ? server.listen_unix(path) : Result<void>(fail(folder.error()));
   if (folder && !listens && is_full_disk(listens.error()) && SpareFiles(*folder).take(path)) {
     log.warn("Http",
