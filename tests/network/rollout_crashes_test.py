@@ -20,7 +20,7 @@ HOLD = """while "{version}" != "one" and (home / (socket.gethostname() + ".hold"
     time.sleep(0.1)
 """
 SERVICE = """import asyncio
-from service_framework import BaseService
+from service_framework import BaseService, service_method
 
 class Run(BaseService):
     async def initialize(self) -> None:
@@ -32,6 +32,15 @@ CRASHING_TASK = """        self.spawn(self.consume())
     async def consume(self) -> None:
         raise ValueError("no queue")
 """
+MIGRATED_DATA = """        if (home / "migrated").exists():
+            asyncio.get_running_loop().call_later(2, os._exit, 1)
+"""
+BROKEN_ON_WEB2 = """
+    @service_method(public=True)
+    async def price(self) -> int:
+        return 1 // (socket.gethostname() != "web2")
+"""
+IN_PROCESS = "#include <p2p/service.hpp>\nclass Run : public p2p::BaseService {};\nEXPORT_SERVICE(Run)\n"
 PROGRAM = """import http.server
 http.server.HTTPServer(("", int(os.environ["PORT"])), http.server.SimpleHTTPRequestHandler).serve_forever()
 """
@@ -139,6 +148,75 @@ class RolloutCrashes(NetworkCase):
             self.assertEqual(self.boot(), "two")
         self.assertEqual(self.end_rollout()["status"], "done", self.logs())
         self.assertEqual([version for version, _ in self.starts("web1")], ["one", "two", "two", "two"])
+
+    def test_a_crash_of_a_node_with_the_version_in_its_process_fails_the_rollout(self) -> None:
+        (folder := self.ctl.home / "shop").mkdir()
+        (folder / "main.cpp").write_text(IN_PROCESS)
+        self.ctl.run("deploy", folder, "--node", "web1,web2", "--batch", "1", "--healthy-for", "12s", "--detach")
+        until(lambda: self.rollout()["step"] == 2, self.logs, 300)
+        self.first.stop(signal.SIGKILL)
+        self.first.start("worker")
+        until(lambda: self.rollout()["status"] != "running", self.logs, 300)
+        self.assertIn("web1: the node went down", self.rollout()["error"])
+
+    def test_a_rollback_after_a_refused_deploy_is_refused_once(self) -> None:
+        for version in ("one", "two"):
+            self.ctl.run(*self.deploy_words(version))
+        words = self.deploy_words("three")
+        (self.ctl.home / "shop/service.toml").write_text("limits.memory_mb = 5\n")
+        for refused in words, ("deploy", "missing/shop"), ("deploy", "shop", "--node", ""):
+            self.ctl.run(*refused, code=2)
+            self.assertIn("reported no change", self.ctl.run("deploy", "rollback", "shop", "--yes", code=1))
+        self.assertEqual(self.starts("web1")[-1][0], "two")
+        self.ctl.run("deploy", "rollback", "shop", "--yes")
+        self.assertEqual(self.starts("web1")[-1][0], "one")
+
+    def test_a_rollback_after_a_pending_deploy_of_unchanged_files_is_refused(self) -> None:
+        for version in ("one", "two"):
+            self.ctl.run(*self.deploy_words(version))
+        self.switch_off()
+        self.ctl.run(*self.deploy_words("two"), code=7)
+        self.ctl.run("deploy", "rollback", "shop", "--yes", code=1)
+        self.assertEqual(self.starts("web2")[-1][0], "two")
+
+    def test_a_rollback_fails_if_its_version_crashes_soon_after_the_start(self) -> None:
+        words = self.deploy_words("one")[:-1]
+        main = self.ctl.home / "shop/main.py"
+        main.write_text(main.read_text() + MIGRATED_DATA)
+        self.ctl.run(*words, "0s")
+        self.ctl.run(*self.deploy_words("two")[:-1], "6s")
+        (self.net.folder / "migrated").touch()
+        self.ctl.run("deploy", "rollback", "shop", "--yes", code=7)
+
+    def test_a_rollback_to_a_drained_machine_is_refused(self) -> None:
+        folder = self.deploy_words("one")[1]
+        self.ctl.run("deploy", folder, "--node", "web1", "--healthy-for", "0s")
+        self.ctl.run("deploy", folder, "--node", "web2", "--healthy-for", "0s", "--accept", "removal:shop")
+        self.ctl.run("drain", "web1")
+        self.assertIn("p2p_admin resume web1", self.ctl.run("deploy", "rollback", "shop", "--yes", code=1))
+        self.assertTrue((self.net["web2"].home / "services/shop").exists())
+
+    def test_a_copy_whose_method_always_fails_is_no_substitute(self) -> None:
+        words = self.deploy_words("one")
+        main = self.ctl.home / "shop/main.py"
+        main.write_text(main.read_text() + BROKEN_ON_WEB2)
+        self.ctl.run(*words)
+        self.ctl.run("drain", "web1", "--dry-run")
+
+        def is_refused() -> bool:
+            for _ in range(10):
+                self.ctl.ran("call", "shop.price", "--node", "web2")
+            return "--accept outage:shop" in self.ctl.ran("drain", "web1", "--dry-run").stderr
+
+        until(is_refused, self.logs, 60)
+        self.ctl.run("drain", "web2")
+
+    def test_the_first_rollout_of_a_slow_service_is_no_problem(self) -> None:
+        self.file("web1", "hold").touch()
+        self.ctl.run(*self.deploy_words("two"), "--detach")
+        until(lambda: self.starts("web1"), self.logs, 60)
+        for machine in self.ctl, self.first:
+            machine.run("status", "--check")
 
     def switch_off(self) -> None:
         self.first.stop()

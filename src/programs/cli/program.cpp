@@ -12,6 +12,7 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/node_files.hpp"
 #include "cli/command_line/parser.hpp"
+#include "cli/commands/deploy/idle_deploy.hpp"
 #include "cli/commands/services/develop.hpp"
 #include "cli/commands/upgrade/upgrade_machine.hpp"
 #include "cli/connection/named_objects.hpp"
@@ -128,6 +129,9 @@ int run_program(const std::vector<std::string>& words, CliContext& cli) {
   prefer_existing_object(result, cli);
   if (auto prepared = apply_common_options(result.invocation, cli); !prepared && !result.error)
     result.error = prepared.error();
+  if (const Command* const command = result.invocation.command;
+      result.error && command != nullptr && command->name == "deploy")
+    IdleDeploy(cli).mark();
   if (result.error) return print_error(cli.terminal, cli.output, *result.error);
   cli.terminal.err(result.warning);
   const Result<int> code = dispatch(result.invocation, cli);

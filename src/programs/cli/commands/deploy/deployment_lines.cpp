@@ -204,7 +204,10 @@ std::string step_text(const Value& deployment, std::int64_t number, bool is_stop
   if (!is_stopped) {
     const std::int64_t healthy = number_at(deployment["rollout"], "healthy_for_ms");
     parts.push_back(fmt::format("{} of {} running", step.running, step.total));
-    if (healthy > 1 && step.running > 0)  // 1 ms stands for the single check of a rollback
+    // The batches of a rollback pass with a single check, for which 1 ms stands, and only the last one is watched.
+    const bool is_watched = deployment["rollout"]["is_rollback"] != Value(true) ||
+                            number == number_at(deployment["rollout"], "steps");
+    if (is_watched && healthy > 1 && step.running > 0)
       parts.back() += ", healthy for " + text_of_duration(std::chrono::milliseconds(healthy));
   }
   parts.insert(parts.end(), step.failed.begin(), step.failed.end());
@@ -305,9 +308,8 @@ std::string end_text(const Value& deployment) {
                                                     : "";
   if (status == Value("failed") && deployment["rollout"]["is_rollback"] == Value(true))
     text += fmt::format(
-        "the rollback has stopped; to resume it: p2p_admin deploy rollback {0} --max-failures {1}   to undo "
-        "it: "
-        "p2p_admin deploy rollback {0}\n",
+        "the rollback has stopped; to resume it: p2p_admin deploy rollback {0}   to pass over the failed "
+        "nodes, add --max-failures {1}\n",
         cell_text(deployment["service"]), number_at(deployment["rollout"], "failed_count"));
   text += pending_line(deployment) + trial_line(deployment);
   std::map<std::string, std::vector<std::string>> left_out;  // by the reason
