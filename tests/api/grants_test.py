@@ -40,7 +40,7 @@ class Grants(unittest.TestCase):
         self.assertEqual(len(self.work.runs()), 1)
 
     def test_the_warnings_of_a_start_are_logged(self):
-        apply(self.node, book("typo", {"command": "true", "select": {"where": ["os.id!=rokcy"]}}, **{"for": ["watcher"]}))
+        apply(self.node, book("typo", {"command": "true", "select": {"where": ["kernel!=none"]}}, **{"for": ["watcher"]}))
         until(lambda: isinstance(self.watcher.start("typo"), str), "the facts are known", 60)
         until(lambda: "excludes nothing" in self.node.log(), "the warning is logged")
 

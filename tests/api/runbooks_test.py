@@ -183,7 +183,7 @@ class TwoNodes(ClusterCase):
         first = self.coordinator()
         second = self.worker(first)
         self.wait_all_see([first, second])
-        linux = {"where": ["os.id!=none"]}
+        linux = {"where": ["os.id=*"]}
         apply(first, book(job={"command": "true", "select": {"role": "worker", **linux}}))
 
         def plan(select):

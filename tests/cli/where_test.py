@@ -60,6 +60,16 @@ class Where(Fleet):
         for command, *rest in (["nodes"], ["facts"], ["run", "--", "true"]):
             self.assertEqual(self.cli(command, "--where", where, *rest).err.count(f"warning: --where '{where}': it excludes"), 1)
 
+    def test_a_mistyped_exclusion_by_what_a_machine_is_runs_nothing(self):
+        mark = self.coordinator.folders.path / "ran"
+        for command, *rest in (["nodes"], ["broadcast", "system.ping"], ["run", "--", "touch", str(mark)],
+                               ["runbook set wipe", "--", "true"]):
+            done = self.cli(*command.split(), "--where", "os.id!=debain", *rest)
+            self.assertEqual((done.code, "excludes nothing" in done.err), (2, True), done)
+        refused = self.coordinator.post("/jobs", {"command": f"touch {mark}", "select": {"where": "hostname!=db-01"}})
+        self.assertEqual((refused.status, refused.json["reason"]), (422, "unmatched_exclusion"))
+        self.assertFalse(mark.exists())
+
     def test_streams_and_refusals_also_report_machines_that_lack_the_fact(self):
         def first_object(method, path, body=None, accept="application/x-ndjson"):
             headers = {"Authorization": f"Bearer {self.coordinator.token()}", "Accept": accept,

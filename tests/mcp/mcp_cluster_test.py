@@ -201,7 +201,7 @@ class Jobs(ClusterCase):
         until(lambda: not self.assistant.use("list_facts").get("isError"), "the facts are known", 60)
         [machine] = self.works("list_facts", keys="os.id", node=[worker.id])["machines"]
         self.assertEqual(list(machine["facts"]), ["os.id"])
-        self.assertIn("os.id", [row["key"] for row in self.works("list_fact_keys", where=["os.id!=no such"])["keys"]])
+        self.assertIn("os.id", [row["key"] for row in self.works("list_fact_keys", where=["kernel!=no such"])["keys"]])
         worker.stop()
         self.wait_status(self.node, worker, "left")
         self.fails(worker.id, "broadcast", tool="system-ping")

@@ -97,7 +97,7 @@ class Tour:
         self.use("retryJob", ended["command"])
         self.use("startJob", upgrade={"action": "rollback"}, select=WEB, dry_run=True)
         failed = self.run_job("failed", script="exit $1", arguments=["3"], name="fail.sh", env={"A": "b"}, batch="50%",
-                              key="once", select={"labels": ["env=prod"], "where": ["os.id!=none"]}, **{"as": "root"})
+                              key="once", select={"labels": ["env=prod"], "where": ["os.id=*"]}, **{"as": "root"})
         self.use("retryJob", failed, env={"A": "b"}, dry_run=True)
         self.wait("getJob", self.use("retryJob", failed, env={"A": "b"})["job_id"], "failed")
         self.use("cancelJob", self.use("startJob", command="true", select=ALL, wait_offline_ms=60000)["job_id"])
@@ -145,7 +145,7 @@ class Tour:
         until(lambda: self.use("listServiceCrashes", "broken")["crashes"], "its failed start", 60)
         until(lambda: self.use("getServiceUsage", "site", query="seconds=20")["copies"], "the first measurement", 60)
         for options in ({"dry_run": True}, {"include_left": True, "batch": 1}, {"quorum": 1}):
-            sent = self.use("broadcast", method="shop/buy", select={"where": ["os.id!=none"]}, **options)
+            sent = self.use("broadcast", method="shop/buy", select={"where": ["os.id=*"]}, **options)
         self.use("getBroadcast", sent["broadcast_id"])
         self.use("cancelBroadcast", sent["broadcast_id"])
         self.use("getTrace", sent["trace_id"])
@@ -178,7 +178,7 @@ class Tour:
         self.use("createUser", name="eve")
         self.use("createUser", name="robot", api_key=True)
         rule = self.use("addRule", user="eve", action="unit:shop", labels=["env=prod"])
-        self.use("can", user="eve", action="unit:shop", select={"where": ["os.id!=none"]})
+        self.use("can", user="eve", action="unit:shop", select={"where": ["os.id=*"]})
         self.use("listRules")
         self.use("listRules", query="counts=1")
         self.use("removeRule", rule["rule"]["id"])
@@ -227,7 +227,7 @@ class Tour:
             if verb == "get" and "{" not in path and operation not in ("followEvents", "getOpenApi", "getSession"):
                 self.use(operation)
                 if any(one.get("name") == "where" for one in self.paths[path][verb].get("parameters", ())):
-                    self.use(operation, query="where=os.id!=none")
+                    self.use(operation, query="where=os.id=*")
         for operation in ("getNode", "getNodeHistory"):
             self.use(operation, "web")
 

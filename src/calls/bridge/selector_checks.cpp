@@ -26,11 +26,10 @@ bool names_nothing(const Value& value) {
 }
 
 std::unexpected<Error> empty_selector_error(std::string_view name, std::string_view what) {
-  return fail(
-      Errc::invalid_params,
-      fmt::format("{}: {}, so it is unclear which machines are meant; give it a value, or leave it out",
-                  name.substr(0, max_quoted_selector), what),
-      Value{{"reason", "empty_selector"}});
+  return fail(Errc::invalid_params,
+              fmt::format("{}: {}, so it is unclear which machines are meant; give it a value",
+                          name.substr(0, max_quoted_selector), what),
+              Value{{"reason", "empty_selector"}});
 }
 
 std::vector<std::string> excluding_terms(const Value& terms) {

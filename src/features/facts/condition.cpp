@@ -245,6 +245,12 @@ std::string Condition::doubt_if_unmatched() const {
   return fmt::format("it excludes nothing; list the values with: p2p_admin facts '{}' --count", key());
 }
 
+bool Condition::is_about_identity() const {
+  constexpr std::array<std::string_view, 7> keys{"hostname",    "addresses", "arch",          "os.id",
+                                                 "os.codename", "os.name",   "virtualization"};
+  return std::ranges::find(keys, key()) != keys.end();
+}
+
 Verdict Condition::test(const MachineFacts& machine) const {
   const VersionRules rules =
       machine.value_of("package_manager") == Value("rpm") ? VersionRules::rpm : VersionRules::dpkg;

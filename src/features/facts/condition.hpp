@@ -39,6 +39,8 @@ class Condition {
   [[nodiscard]] Verdict test(const MachineFacts& machine) const;
   /// The warning for a condition that no machine's value has matched; empty unless it is an exclusion that may be mistyped.
   [[nodiscard]] std::string doubt_if_unmatched() const;
+  /// Whether the fact says what a machine is, and not what state it is in. Many `!=` about a state mean "not yet".
+  [[nodiscard]] bool is_about_identity() const;
   /// As the user wrote it.
   [[nodiscard]] const std::string& text() const noexcept { return text_; }
 

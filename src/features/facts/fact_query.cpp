@@ -100,9 +100,12 @@ Array FactQuery::warnings_of(const Selection& selection) const {
     const Doubts& doubts = selection.doubts[i];
     const bool is_unmatched = doubts.first.empty() && !doubts.is_matched && !doubts.passed.empty();
     const std::string why = is_unmatched ? conditions_[i].doubt_if_unmatched() : doubts.first;
-    if (!why.empty())
-      warnings.push_back(Value{{"text", "where '" + conditions_[i].text() + "': " + why},
-                               {"nodes", is_unmatched ? doubts.passed : doubts.doubted}});
+    if (why.empty()) continue;
+    Value warning{{"text", "where '" + conditions_[i].text() + "': " + why},
+                  {"nodes", is_unmatched ? doubts.passed : doubts.doubted}};
+    if (kind_ == Kind::match && is_unmatched && conditions_[i].is_about_identity())
+      warning.set("unmatched_exclusion", true);
+    warnings.push_back(std::move(warning));
   }
   return warnings;
 }

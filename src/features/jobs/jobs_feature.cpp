@@ -22,8 +22,9 @@ void record_job_start(NodeAudit& audit, const AuditEvent& event, JobIntake::Reco
       event, [refusal, done = std::move(done)](bool written) { done(written ? Result<void>() : refusal()); });
 }
 
-void resolve_job_where(const JobsContext& node, const Caller& by, Value select, NodeDone done) {
-  resolve_selection(node.api, node.view, by, std::move(select),
+void resolve_job_where(const JobsContext& node, const Caller& by, Value select, ConditionSource source,
+                       NodeDone done) {
+  resolve_selection(node.api, node.view, by, std::move(select), source,
                     [done = std::move(done)](const Result<ResolvedSelection>& resolved) mutable {
                       if (!resolved) return done(fail(resolved.error()));
                       Value document{{"select", resolved->select}};

@@ -36,23 +36,36 @@ FactMatch fact_match_of(const Value& found, const NodeSelector& others, const No
   return match;
 }
 
+Result<void> check_fact_exclusions(const Value& found) {
+  const Value& warnings = found["warnings"];
+  for (std::size_t i = 0; i < warnings.size(); ++i)
+    if (warnings[i]["unmatched_exclusion"] == Value(true))
+      return fail(Errc::invalid_params, warnings[i]["text"].get<std::string>(),
+                  Value{{"reason", "unmatched_exclusion"}});
+  return {};
+}
+
 }  // namespace
 
 void match_conditions(const ApiSettings& settings, NodeView& node, const Caller& by,
-                      std::vector<std::string> conditions, NodeSelector others,
+                      std::vector<std::string> conditions, NodeSelector others, ConditionSource source,
                       std::move_only_function<void(Result<FactMatch>)> done) {
   if (auto allowed = check_access(policies::read_cluster, by); !allowed) return done(fail(allowed.error()));
   if (!settings.match_facts)
     return done(
         fail(Errc::unavailable,
              "where: this node cannot select machines by their facts; select them by name or by label"));
-  settings.match_facts(std::move(conditions), [&node, others = std::move(others),
+  settings.match_facts(std::move(conditions), [&node, source, others = std::move(others),
                                                done = std::move(done)](const Result<Value>& found) mutable {
-    found ? done(fact_match_of(*found, others, node.known_nodes())) : done(fail(found.error()));
+    if (!found) return done(fail(found.error()));
+    if (auto valid = check_fact_exclusions(*found); !valid && source == ConditionSource::request)
+      return done(fail(valid.error()));
+    done(fact_match_of(*found, others, node.known_nodes()));
   });
 }
 
 void resolve_selection(const ApiSettings& settings, NodeView& node, const Caller& by, Value select,
+                       ConditionSource source,
                        std::move_only_function<void(Result<ResolvedSelection>)> done) {
   Result<std::vector<std::string>> conditions = read_selector_values("where", std::as_const(select)["where"]);
   if (!conditions) return done(fail(conditions.error()));
@@ -63,7 +76,7 @@ void resolve_selection(const ApiSettings& settings, NodeView& node, const Caller
     return done(fail(Errc::invalid_params,
                      "select.where: expected at least one condition, such as os.id=debian; it "
                      "cannot be combined with the field select.among"));
-  match_conditions(settings, node, by, *std::move(conditions), *std::move(others),
+  match_conditions(settings, node, by, *std::move(conditions), *std::move(others), source,
                    [select = std::move(select), done = std::move(done)](Result<FactMatch> match) mutable {
                      if (!match) return done(fail(match.error()));
                      select.set("among", Array(match->ids.begin(), match->ids.end()));

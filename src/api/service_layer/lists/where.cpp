@@ -27,6 +27,7 @@ void resolve_where_in_query(const RouteHandler& handler, ApiContext& api, const 
       NodeFilter::read(*query, status, NodeFilter::ServiceParameter::filters_rows);
   if (!others) return respond_error(api, request, exchange, others.error());
   match_conditions(api.settings, api.node, *request.caller, query->all("where"), others->selector(),
+                   ConditionSource::request,
                    [&api, &exchange, handler,
                     waiting = std::make_unique<WholeRequestCopy>(request)](Result<FactMatch> match) {
                      if (!match) return respond_error(api, waiting->request, exchange, match.error());
@@ -74,7 +75,7 @@ void resolve_where_in(ApiContext& api, const Request& request, HttpExchange& exc
   if (auto valid = check_select_member(body); !valid)
     return respond_error(api, request, exchange, valid.error());
   resolve_selection(
-      api.settings, api.node, *request.caller, std::move(select),
+      api.settings, api.node, *request.caller, std::move(select), ConditionSource::request,
       [&api, &exchange, body = std::move(body), handler = std::move(handler),
        waiting = std::make_unique<WholeRequestCopy>(request)](Result<ResolvedSelection> resolved) mutable {
         if (!resolved) return respond_error(api, waiting->request, exchange, resolved.error());

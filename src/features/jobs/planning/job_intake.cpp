@@ -188,29 +188,31 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
 
   void select_by_facts() {
     if (std::as_const(spec_.select)["where"].is_null()) return select_by_runbook_facts();
-    parts_.resolve_where(*origin_.by, spec_.select, then([this](const Value& resolved) {
-      spec_.select = resolved["select"];
-      remarks_.facts = readable_part<FactRemarks>(resolved);
-      select_by_runbook_facts();
-    }));
+    parts_.resolve_where(*origin_.by, spec_.select, ConditionSource::request,
+                         then([this](const Value& resolved) {
+                           spec_.select = resolved["select"];
+                           remarks_.facts = readable_part<FactRemarks>(resolved);
+                           select_by_runbook_facts();
+                         }));
   }
 
   /// Clients look for remarks only about their own conditions, so these become warnings.
   void select_by_runbook_facts() {
     if (std::as_const(spec_.runbook.select)["where"].is_null()) return plan();
-    parts_.resolve_where(*origin_.by, spec_.runbook.select, then([this](const Value& resolved) {
-      spec_.runbook.select = resolved["select"];
-      std::vector<std::string> lacking;
-      for (const Value& row : resolved["lacking"].as_array()) lacking.push_back(text_in(row["node_id"]));
-      if (!lacking.empty())
-        warn_once(names_text(lacking, 10) +
-                  ": left out, because a fact by which the runbook selects is unknown there");
-      if (const auto stale = resolved["stale_facts"].get<std::vector<std::string>>(); !stale.empty())
-        warn_once(names_text(stale, 10) + ": the facts by which the runbook selects are outdated");
-      for (const std::string& doubt : resolved["where_warnings"].get<std::vector<std::string>>())
-        warn_once(doubt);
-      plan();
-    }));
+    parts_.resolve_where(
+        *origin_.by, spec_.runbook.select, ConditionSource::stored, then([this](const Value& resolved) {
+          spec_.runbook.select = resolved["select"];
+          std::vector<std::string> lacking;
+          for (const Value& row : resolved["lacking"].as_array()) lacking.push_back(text_in(row["node_id"]));
+          if (!lacking.empty())
+            warn_once(names_text(lacking, 10) +
+                      ": left out, because a fact by which the runbook selects is unknown there");
+          if (const auto stale = resolved["stale_facts"].get<std::vector<std::string>>(); !stale.empty())
+            warn_once(names_text(stale, 10) + ": the facts by which the runbook selects are outdated");
+          for (const std::string& doubt : resolved["where_warnings"].get<std::vector<std::string>>())
+            warn_once(doubt);
+          plan();
+        }));
   }
 
   void plan() {

@@ -17,6 +17,7 @@
 #include "fleet/availability.hpp"
 #include "jobs/jobs.hpp"
 #include "jobs/planning/job_keys.hpp"
+#include "service_layer/lists/selection.hpp"
 
 namespace p2p {
 
@@ -44,7 +45,8 @@ class JobIntake {
     /// Writes an audit record durably.
     std::function<void(const AuditEvent& event, Recorded done)> record;
     /// Replaces `where` in a selection. `done` gets {"select", "lacking", "stale_facts"}.
-    std::function<void(const Caller& by, Value select, NodeDone done)> resolve_where{};
+    std::function<void(const Caller& by, Value select, ConditionSource source, NodeDone done)>
+        resolve_where{};
     std::function<void(std::function<void(bool is_current)> done)> refresh_labels{};
     /// RestartChecks::forecast.
     std::function<void(const JobRecord& plan, std::function<void(std::vector<std::string>)> done)>

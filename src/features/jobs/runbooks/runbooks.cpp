@@ -114,7 +114,10 @@ void Runbooks::check_conditions(std::vector<Runbook> left, CallerPtr by,
                                 std::move_only_function<void(Result<void>)> done) {
   if (left.empty()) return done({});
   const Value select = std::as_const(left).back().job["select"];
+  const StoredRunbook* const old = table_.snapshot().find(left.back().name);
+  const bool is_stored = old != nullptr && old->definition.job["select"]["where"] == select["where"];
   resolve_selection(node_.api, node_.view, *by, select,
+                    is_stored ? ConditionSource::stored : ConditionSource::request,
                     [this, left = std::move(left), by,
                      done = std::move(done)](const Result<ResolvedSelection>& found) mutable {
                       if (!found) return done(runbook_error(left.back().name, found.error()));

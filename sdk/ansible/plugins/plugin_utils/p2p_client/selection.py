@@ -22,6 +22,7 @@ _MEMBERS = {"node": "nodes", "role": "role", "label": "labels", "where": "where"
 SELECTOR_NAMES = frozenset(_MEMBERS)
 _PAGE_ROWS, _MAX_PAGES = 1000, 10_000
 _MAX_RANGE = 4096
+_SAFE_DEFAULTS_LEVEL = 18  # the protocol level of release 2.0.0
 
 
 class Omitted(enum.Enum):
@@ -201,12 +202,21 @@ async def check_exclusions(session: Session, selection: Selection) -> None:
                 raise InvalidParams(f"{name} '{term}' matches no node, so it excludes nothing", "correct it or leave it out")
 
 
+async def _may_ignore_exclusions(session: Session, selection: Selection) -> bool:
+    """Whether there are exclusions, and a node runs a release before 2.0.0."""
+    if not any(term.startswith("!") for name in ("node", "tag", "label") for term in selection.terms(name)):
+        return False
+    return any(node.version and node.protocol_level < _SAFE_DEFAULTS_LEVEL for node in await selected_nodes(session, Selection({})))
+
+
 async def check_selection(session: Session, selection: Selection) -> None:
     """Before an action: refuses a name that no machine has, and warns of globs that match nothing and of missing facts."""
     wanted = [term for term in selection.terms("node") if not term.startswith("!")]
     if "where" in selection.values:
         selection.warn_of_facts(await session.get(path_of("cluster", "nodes", query=[*selection.query(), ("limit", 1)])))
     with contextlib.suppress(Forbidden):  # a token that may act need not be allowed to list the nodes
+        if await _may_ignore_exclusions(session, selection):
+            await check_exclusions(session, selection)
         known = await _pages(session, "nodes", "nodes", [("fields", "node_id")], Selection({})) if wanted else []
         ids = {member(row, "node_id", str) for row in known}
         for term in wanted:
