@@ -184,6 +184,8 @@ class Changes(ClusterCase):
         refusal = api.request("POST", "/vars", body)
         self.assertEqual(refusal.status, 409)
         self.assertIn("takes precedence", refusal.json["detail"])
+        mistyped = api.request("POST", "/vars", {"set": body["set"], "for": ["shop"], "labels": ["env=prdo"]})
+        self.assertIn("no machine matches", mistyped.json["detail"])
         api.set("wrong-password", "undone", nodes=["ctl"], healthy_for_ms=5000)
         api.wait_password("first-password")
 

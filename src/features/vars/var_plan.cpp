@@ -19,9 +19,15 @@ namespace {
 /// A rotation must not succeed while all readers keep the value of a more specific entry.
 Result<void> check_reaches_a_reader(const VarEntry& entry, const VarTable& after,
                                     const VarRequest::Cluster& cluster) {
+  const auto is_selected = [&](const RuleMachine& machine) { return entry.selection.selects(machine); };
+  if (!entry.services.empty() && std::ranges::none_of(cluster.machines, is_selected) &&
+      is_var_in_use(entry, cluster.reports))
+    return fail(Errc::conflict, entry.key() +
+                                    ": no machine matches, so the running services would keep their value; "
+                                    "correct the selectors, or add --force to store it for later machines");
   std::string rival;
   for (const RuleMachine& machine : cluster.machines) {
-    if (!entry.selection.selects(machine) || !may_read_vars(machine.id, {entry}, cluster.reports)) continue;
+    if (!is_selected(machine) || !may_read_vars(machine.id, {entry}, cluster.reports)) continue;
     const VarEntries own = after.entries_on(machine);
     for (const std::string& service : entry.services) {
       const auto chosen = choose_var(own, machine.id, entry.name, service);
@@ -321,6 +327,7 @@ Result<VarRemarks> VarRequest::plan(VarTable& table, const Cluster& cluster) con
   std::ranges::move(losses.warnings(), std::back_inserter(warnings));
   const auto readers = std::ranges::count(change.machines, true, &VarChange::Machine::is_reader);
   change.batch = batch.value_or(batch_for_null).resolve(static_cast<std::size_t>(readers), 1);
+  change.batch = batch_that_keeps_copies(change, cluster.reports, change.batch);
   VarRemarks remarks = var_remarks(without_kept_secrecy(change.entries, *this), after, uses, cluster);
   std::ranges::move(remarks.warnings, std::back_inserter(warnings));
   std::ranges::move(removals, std::back_inserter(change.entries));

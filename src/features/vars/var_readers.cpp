@@ -1,5 +1,8 @@
 #include "vars/var_readers.hpp"
 
+#include <algorithm>
+#include <map>
+#include <ranges>
 #include <span>
 
 #include <fmt/format.h>
@@ -60,6 +63,35 @@ Result<void> check_no_reader_missed(const VarEntry& entry, const VarRequest::Clu
                         entry.key(), use.service, machine.id));
   }
   return {};
+}
+
+bool is_var_in_use(const VarEntry& entry, const VarReports& reports) {
+  return std::ranges::any_of(reports, [&](const auto& report) {
+    return report.second && std::ranges::any_of(report.second->uses, [&](const VarReport::Use& use) {
+             return use.name == entry.name && entry.is_for(use.service);
+           });
+  });
+}
+
+std::size_t batch_that_keeps_copies(const VarChange& change, const VarReports& reports, std::size_t batch) {
+  struct Span {
+    std::size_t first, last;  // positions among the machines that read a changed variable
+  };
+  std::map<std::string, Span> services;
+  std::size_t readers = 0;
+  for (const VarChange::Machine& machine : change.machines) {
+    if (!machine.is_reader) continue;
+    for (const VarReport::Use& use : var_uses_on(machine.id, reports))
+      if (std::ranges::count(change.entries, use.name, &VarEntry::name) > 0)
+        services.try_emplace(use.service, Span{readers, readers}).first->second.last = readers;
+    ++readers;
+  }
+  if (batch >= readers) return batch;  // all at once, as a server and its clients may need it
+  const auto is_in_one_batch = [&](const Span& copies) {
+    return copies.first != copies.last && copies.first / batch == copies.last / batch;
+  };
+  while (std::ranges::any_of(std::views::values(services), is_in_one_batch)) --batch;
+  return batch;
 }
 
 }  // namespace p2p

@@ -31,4 +31,11 @@ struct ChangedVarUse {
 /// the service would keep its value.
 [[nodiscard]] Result<void> check_no_reader_missed(const VarEntry& entry, const VarRequest::Cluster& cluster);
 
+/// Whether one of the entry's services reads a variable of that name, on any machine.
+[[nodiscard]] bool is_var_in_use(const VarEntry& entry, const VarReports& reports);
+
+/// The largest size up to `batch` with which no batch has all copies of a service that has several.
+[[nodiscard]] std::size_t batch_that_keeps_copies(const VarChange& change, const VarReports& reports,
+                                                  std::size_t batch);
+
 }  // namespace p2p

@@ -13,14 +13,6 @@
 namespace p2p {
 namespace {
 
-bool is_var_in_use(const VarEntry& entry, const VarReports& reports) {
-  return std::ranges::any_of(reports, [&](const auto& report) {
-    return report.second && std::ranges::any_of(report.second->uses, [&](const VarReport::Use& use) {
-             return use.name == entry.name && entry.is_for(use.service);
-           });
-  });
-}
-
 bool is_like_common_word(std::string_view value) {
   constexpr std::size_t longest_word = 10;
   return value.size() >= SecretMask::min_size && value.size() <= longest_word &&

@@ -26,6 +26,21 @@ TEST(VarWarnings, blanks_at_the_ends_of_a_secret_are_named_but_the_end_of_a_file
     EXPECT_THAT(warnings_of_secret(value), ::testing::IsEmpty()) << value;
 }
 
+TEST(VarReaders, no_batch_has_all_copies_of_a_service) {
+  VarChange change;
+  change.entries.push_back({.name = "KEY"});
+  VarReports reports;
+  for (const char letter : std::string_view("abcdefghijkl")) {
+    const std::string id(1, letter);
+    change.machines.push_back({.id = id, .is_reader = true});
+    reports.emplace(id,
+                    VarReport{.uses = {{.service = id == "e" || id == "f" ? "db" : "web", .name = "KEY"}}});
+  }
+  EXPECT_EQ(batch_that_keeps_copies(change, reports, 3), 1U);
+  EXPECT_EQ(batch_that_keeps_copies(change, reports, 6), 5U);
+  EXPECT_EQ(batch_that_keeps_copies(change, reports, 12), 12U);
+}
+
 TEST(VarTypes, a_variable_that_declares_no_type_takes_that_of_its_value_in_config) {
   const auto settings = read_service_toml(
       "shop",

@@ -217,6 +217,8 @@ void ServiceTasks::on_planned(const StartPtr& start) {
   if (auto allowed = check_for_owner(*start); !allowed) return start->finish(allowed);
   TaskPlan& plan = start->plan;
   const ProcessSettings& process = plan.settings.process;
+  // A version that is not installed yet has inherited no types.
+  if (!start->source.is_installed) plan.settings.implied_types.clear();
   Result<std::vector<std::string>> secrets = hooks_.fill_vars(start->source.service, plan.settings);
   if (!secrets) return start->finish(fail(secrets.error()));
   ProgramOrder program{.settings = process.program.value_or(ProgramSettings()),
