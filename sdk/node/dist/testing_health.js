@@ -59,7 +59,9 @@ function part_means_failure(key, value, depth) {
     if (depth === 0 && (key === 'error' || key === 'errors'))
         return value === true || Object.keys(value ?? {}).length > 0;
     if (value === false)
-        return /^(ready|alive|up|connected)$/.test(key);
+        return /^(ready|alive|up|connected|reachable|db|database|postgres|mysql|redis)$/.test(key);
+    if (key === 'statuscode')
+        return typeof value === 'number' && value >= 400;
     if (!(0, values_1.is_object)(value))
         return text_means_failure(value);
     return depth < MAX_PART_DEPTH && verdict_of_object(value, depth + 1) === 'unhealthy';

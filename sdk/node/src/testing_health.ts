@@ -55,7 +55,8 @@ function verdict_of_member([key, value]: [string, unknown]): Health | undefined 
 function part_means_failure(key: string, value: unknown, depth: number): boolean {
   if (/^last|(level|mode)$/.test(key)) return false;
   if (depth === 0 && (key === 'error' || key === 'errors')) return value === true || Object.keys(value ?? {}).length > 0;
-  if (value === false) return /^(ready|alive|up|connected)$/.test(key);
+  if (value === false) return /^(ready|alive|up|connected|reachable|db|database|postgres|mysql|redis)$/.test(key);
+  if (key === 'statuscode') return typeof value === 'number' && value >= 400;
   if (!is_object(value)) return text_means_failure(value);
   return depth < MAX_PART_DEPTH && verdict_of_object(value, depth + 1) === 'unhealthy';
 }

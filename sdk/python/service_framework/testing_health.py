@@ -73,7 +73,9 @@ def _part_means_failure(key: str, value: Any, depth: int) -> bool:
     if depth == 0 and key in ("error", "errors"):
         return isinstance(value, (bool, str, list, dict)) and bool(value)
     if value is False:
-        return key in ("ready", "alive", "up", "connected")
+        return key in ("ready", "alive", "up", "connected", "reachable", "db", "database", "postgres", "mysql", "redis")
+    if key == "statuscode":
+        return isinstance(value, int) and value >= 400
     if not isinstance(value, dict):
         return _text_means_failure(value)
     return depth < MAX_PART_DEPTH and _verdict_of_object(value, depth + 1) == "unhealthy"

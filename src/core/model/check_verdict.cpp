@@ -116,7 +116,10 @@ bool part_means_failure(const std::string& key, const Value& value, int depth) {
   if (!is_about_present_health(key)) return false;
   if (depth == 0 && (key == "error" || key == "errors"))
     return value == Value(true) || (value.is_string() ? !value.as_string().empty() : value.size() > 0);
-  if (value == Value(false)) return is_word_in(key, {"ready", "alive", "up", "connected"});
+  if (value == Value(false))
+    return is_word_in(key, {"ready", "alive", "up", "connected", "reachable", "db", "database", "postgres",
+                            "mysql", "redis"});
+  if (key == "statuscode") return value.kind() == Value::Kind::integer && value.as_int() >= first_http_error;
   if (!value.is_object()) return text_means_failure(value);
   if (depth == max_part_depth) return false;
   const std::optional<CheckVerdict> stated = stated_verdict(value);
