@@ -58,8 +58,10 @@ class WhatWasTyped(RunCase):
                     self.assertEqual(self.cli(*command, "--", "rm", "-rf", word).code, 2)
                 self.assertTrue(kept.exists())
 
-    def test_ignored_input_causes_a_warning(self):
-        self.assertIn("warning: standard input is ignored", self.on_one("--", "cat", stdin="new\n").err)
+    def test_input_that_no_command_would_get_is_refused(self):
+        (kept := self.path("settings")).write_text("old\n")
+        refused = self.cli("run", "--node", self.ids[0], "--", f"cat > {kept}", stdin="new\n")
+        self.assertEqual((refused.code, "--stdin" in refused.err, kept.read_text()), (2, True, "old\n"))
         self.assertNotIn("warning", self.on_one("--", "cat", stdin="").err)
 
     def test_a_slow_pipe_causes_a_warning(self):

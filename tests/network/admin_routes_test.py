@@ -55,11 +55,13 @@ class AdminRoutes(NetworkCase):
         self.assertIs(self.ask("DELETE", "/admin/users/dora?dry_run=true").json["dry_run"], True)
         self.assertIn("dora", self.hub.run("user", "ls"))
 
-    def test_ignored_members_are_named_in_a_warning_without_their_values(self):
+    def test_a_misspelt_member_issues_no_credential_and_is_named_without_its_value(self):
         for path, body in ("/admin/users", {"name": "finn"}), ("/admin/join-tokens", {}):
-            (warning,) = self.ask("POST", path, {**body, "ttl": "hunter2"}).json["warnings"]
-            self.assertIn("ignored members of the request: ttl;", warning)
-            self.assertNotIn("hunter2", warning)
+            before = self.ask("GET", path).json
+            refusal = self.ask("POST", path, {**body, "ttl": "hunter2"}).json
+            self.assertIn("members of the request: ttl;", refusal["detail"])
+            self.assertNotIn("hunter2", str(refusal))
+            self.assertEqual(self.ask("GET", path).json, before)
             self.assertNotIn("warnings", self.ask("POST", path, body).json)
 
     def test_a_parameter_named_dry_run_reaches_the_method(self):

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from .calls import Accept, milliseconds, without_none
 from .documents import Document, member, optional, rows
-from .errors import InvalidParams, NotFound
+from .errors import InvalidParams, NotFound, PartialFailure
 from .exchange import Request, path_of
 from .job_kinds import JobSpec
 from .jobs import job_request
@@ -48,7 +48,7 @@ async def _response(request: Steps[Document]) -> Document:
             error.hint = "the node runs an earlier release, which lacks runbooks; upgrade it"
         raise
     if lacking := member(response, "unreachable", list):
-        warn(f"the change has not yet reached {names_text(lacking)}")
+        raise PartialFailure(f"the change is saved, but has not yet reached {names_text(lacking)}", detail={"nodes": lacking})
     return response
 
 

@@ -60,11 +60,12 @@ void record_login(const GrantedLogin& login, const char* method, AuditEvent& eve
   login.differences.record_in(event.params);
 }
 
-std::vector<std::string> ignored_member_warnings(const ChangeCall& call) {
+Result<void> check_no_member_ignored(const ChangeCall& call) {
   constexpr std::size_t max_named = 20;
   if (call.ignored.empty()) return {};
-  return {"ignored members of the request: " + names_text(call.ignored, max_named) +
-          "; check their spelling and types"};
+  return fail(Errc::invalid_params,
+              "unknown or unused members of the request: " + names_text(call.ignored, max_named) +
+                  "; check their spelling and types");
 }
 
 }  // namespace p2p

@@ -22,8 +22,8 @@ using RouteCheck = std::function<Result<void>(ApiContext&, const Request&)>;
 /// For the `prepare` of a route that changes or removes what its path names. That becomes `call.event.object`.
 [[nodiscard]] Result<void> prepare_named_change(ChangeCall& call);
 [[nodiscard]] Result<void> prepare_removal(NoBody& body, ChangeCall& call);
-/// Empty, or one warning that names the members of the body that had no effect.
-[[nodiscard]] std::vector<std::string> ignored_member_warnings(const ChangeCall& call);
+/// invalid_params if members of the body would have no effect. A credential must not get other terms than were meant.
+[[nodiscard]] Result<void> check_no_member_ignored(const ChangeCall& call);
 
 /// Fails unless the caller is an administrator, or has a rule for `rights`. Reading by a rule is recorded.
 [[nodiscard]] Result<void> admit_to_rights(ApiContext& api, const Request& request);

@@ -65,6 +65,7 @@ void issue_join_token(const AccessContext& node, Enrolment* enrolment,
                       const RouteChange<JoinTokenRequest, IssuedJoinToken>& change) {
   if (auto allowed = check_enrols(enrolment, node.leadership); !allowed)
     return change.done(fail(allowed.error()));
+  if (auto known = check_no_member_ignored(change.call()); !known) return change.done(fail(known.error()));
   change.call().event.params = audited_terms(change.body());
   const Preview preview = preview_of(change.call());
   Result<IssuedJoinToken> token =
@@ -75,7 +76,6 @@ void issue_join_token(const AccessContext& node, Enrolment* enrolment,
     token->secrets_granted =
         node.vars->secrets_of({terms.is_for_coordinator ? node.facts.node_id : terms.replaces, terms.labels});
     join_token_terms(*enrolment, token->id, Differences::Action::add).record_in(change.call().event.params);
-    token->warnings = ignored_member_warnings(change.call());
   }
   if (!token || token->shown.terms.replaces.empty()) return ending(change, preview)(std::move(token));
   node.maintenance->survey([issued = *std::move(token), change, preview](const Availability& now) mutable {

@@ -37,10 +37,10 @@ void add_user(const AccessFeature& access, AccessControl* control,
   const Preview preview = preview_of(change.call());
   if (!change.body().is_for_sso() && !change.body().claim_value.empty())
     change.call().ignored.emplace_back("claim_value");
+  if (auto known = check_no_member_ignored(change.call()); !known) return change.done(fail(known.error()));
   const auto report = [change, address, preview](Result<UserCredential> issued) {
     if (issued) {
       if (!issued->claim.empty()) issued->browser_address = address;
-      std::ranges::move(ignored_member_warnings(change.call()), std::back_inserter(issued->warnings));
       record_credential(*issued, change.call().event);
     }
     ending(change, preview)(std::move(issued));

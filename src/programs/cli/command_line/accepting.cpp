@@ -18,6 +18,8 @@ bool may_ask_about_risks(const Invocation& args, const CliContext& cli) {
 
 }  // namespace
 
+bool keeps_available(const Invocation& args) { return !args.values_of("keep-available").empty(); }
+
 Result<Acceptance> acceptance_of(const Invocation& args) {
   return Acceptance::parse(args.values_of("accept"));
 }

@@ -32,6 +32,7 @@ Result<Value> ServiceWarnings::send_accepted(const QueryBuilder& target, const S
     if (std::exchange(is_repeated, true)) session_.client().set_timeout(session_.timeout());
     QueryBuilder whole = target;
     if (!accepted.empty()) whole.add("accept", accepted.text());
+    if (keeps_available(args_)) whole.add("keep_available", "1");
     return send(whole.text());
   });
 }

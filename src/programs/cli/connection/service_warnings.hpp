@@ -33,8 +33,6 @@ class ServiceWarnings {
   [[nodiscard]] Result<Value> send_accepted(const QueryBuilder& target, const Send& send);
   /// An outage in the response has been accepted or asked for, so it is printed as a note.
   void print_new(const Value& response);
-  /// Whether the user has answered a question about a risk, which also confirms the change.
-  [[nodiscard]] bool has_agreed() const noexcept { return consent_.has_agreed(); }
 
  private:
   const Invocation& args_;

@@ -109,7 +109,9 @@ Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection, 
       step.digest.empty() ? step.path : with_parameter(step.path, "if_match", current_digest(step, digests));
   const auto send = [&](Acceptance accepted) {
     accepted.add(consent.of_file);
-    return send_step(step, target, connection.session.client(), accepted);
+    const bool is_guarded = step.phase == ApplyPhase::labels && keeps_available(connection.args);
+    return send_step(step, is_guarded ? with_parameter(target, "keep_available", "1") : target,
+                     connection.session.client(), accepted);
   };
   Result<Value> response = consent.user.send(send);
   // The node gives up by itself when the copying of a large package stops advancing.
@@ -127,8 +129,10 @@ Result<void> run_step(const ApplyStep& step, const ApplyConnection& connection, 
 Result<bool> run_batch(std::span<const ApplyStep> steps, const ApplyConnection& connection,
                        ChangedDigests& digests, ApplyPlan& outcome) {
   const ApplyStep& first = steps.front();
-  const Result<Value> response =
-      connection.session.client().post(first.batch.path, batch_body(steps, digests));
+  const bool is_guarded = first.phase == ApplyPhase::labels && keeps_available(connection.args);
+  const Result<Value> response = connection.session.client().post(
+      is_guarded ? with_parameter(first.batch.path, "keep_available", "1") : first.batch.path,
+      batch_body(steps, digests));
   if (!response && is_refused_batch(response.error())) return false;
   if (!response) return fail(response.error());
   const Value& results = (*response)["results"];

@@ -55,6 +55,7 @@ std::string drain_path(const Invocation& args, const Acceptance& accepted, std::
   QueryBuilder target("/admin/nodes/" + percent_encoded(args.text("NODE")) + "/drain");
   if (wait.count() > 0) target.add("wait", fmt::format("{}ms", wait.count()));
   if (!accepted.empty()) target.add("accept", accepted.text());
+  if (keeps_available(args)) target.add("keep_available", "1");
   if (args.has("dry-run")) target.add("dry_run", "1");
   return target.text();
 }

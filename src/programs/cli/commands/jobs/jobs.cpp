@@ -241,10 +241,11 @@ Result<int> cancel_job(const Invocation& args, CliContext& cli) {
     cli.terminal.out(has_stopped_it
                          ? job->id + " is cancelled\n"
                          : fmt::format("{} has already ended: {}\n", job->id, cell_text((*after)["status"])));
-  if (const Value& error = (*after)["write_error"]; error.is_string())
-    cli.terminal.err("warning: the job's cancellation cannot be saved to disk yet: " + cell_text(error) +
+  const Value& unsaved = (*after)["write_error"];
+  if (unsaved.is_string())
+    cli.terminal.err("error: the job's cancellation cannot be saved to disk yet: " + cell_text(unsaved) +
                      '\n');
-  if (unconfirmed.empty()) return 0;
+  if (unconfirmed.empty()) return unsaved.is_string() ? exit_partial : 0;
   cli.terminal.err(
       fmt::format("{}: the cancellation is not confirmed, and the command may still be running on {}; the "
                   "request is retried until it is delivered\n",

@@ -92,6 +92,11 @@ bool has_misplaced_interpreter(std::string_view script) {
   return first != 0 && first != std::string_view::npos && script.substr(first).starts_with("#!");
 }
 
+bool ignores_input(const Invocation& args, const CliContext& cli) {
+  const std::string script = args.text("script");
+  return !cli.terminal.info().in_is_terminal && !args.has("stdin") && script != "-" && script != "/dev/stdin";
+}
+
 bool has_waiting_input() {
   int waiting = 0;
   return ::ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0;
@@ -305,15 +310,21 @@ Result<int> run_job(const Invocation& args, CliContext& cli) {
   if (args.has("accept")) return fail(Errc::invalid_params, "--accept: only valid with --runbook");
   Result<Value> body = job_body(args, cli);
   if (!body) return fail(body.error());
-  const bool has_warned = warn_of_ignored_input(args, cli, false);
+  if (auto checked = check_no_input_is_lost(args, cli); !checked) return fail(checked.error());
   Result<std::unique_ptr<NodeSession>> session = NodeSession::open_unchecked(args, cli, false);
   if (!session) return fail(session.error());
   if (const std::string user = as_user(args, **session); !user.empty()) body->set("as", user);
   (*session)->client().set_timeout(time_for_request);
   Result<int> status = check_and_start(args, cli, **session, *body);
-  if (status && !has_warned)
-    warn_of_ignored_input(args, cli, true);  // the program before the pipe may be slow
-  return status;
+  if (!status || !ignores_input(args, cli)) return status;
+  // The program before the pipe may be slow.
+  const bool has_lost_input = has_waiting_input();
+  if (has_lost_input || is_input_an_open_pipe())
+    cli.terminal.err(
+        fmt::format("{}: standard input is ignored: the command reads an empty input on every node\nhint:  "
+                    "add --stdin to send it\n",
+                    has_lost_input ? "error" : "warning"));
+  return has_lost_input && *status == 0 ? exit_partial : *status;
 }
 
 }  // namespace
@@ -454,14 +465,17 @@ Result<Value> script_members(std::string script, std::string_view line_endings) 
   return Value{{"script_base64", detail::to_base64(script)}};
 }
 
-bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_open_pipe) {
-  const std::string script = args.text("script");
-  if (cli.terminal.info().in_is_terminal || args.has("stdin") || script == "-" || script == "/dev/stdin")
-    return false;
-  if (!has_waiting_input() && !(counts_open_pipe && is_input_an_open_pipe())) return false;
-  cli.terminal.err("warning: standard input is ignored: the command reads an empty input on every node\n");
-  if (!args.has("runbook")) cli.terminal.err("hint:  add --stdin to send it\n");
-  return true;
+Result<void> check_no_input_is_lost(const Invocation& args, const CliContext& cli) {
+  constexpr int time_for_pipe_ms = 50;  // for the program before the pipe to start
+  if (!ignores_input(args, cli)) return {};
+  if (pollfd input{STDIN_FILENO, POLLIN, 0}; is_input_an_open_pipe())
+    (void)::poll(&input, 1, time_for_pipe_ms);
+  if (!has_waiting_input()) return {};
+  return fail(Error(Errc::invalid_params,
+                    "standard input has data, but the command would read an empty input on every node")
+                  .with("hint", args.has("runbook")
+                                    ? "add </dev/null"
+                                    : "add --stdin to send it, or </dev/null to leave it out"));
 }
 
 Result<Value> job_body(const Invocation& args, CliContext& cli) {

@@ -50,8 +50,8 @@ inline constexpr std::chrono::seconds time_for_request{30};  ///< --timeout of `
 /// the cause.
 [[nodiscard]] Result<Value> script_members(std::string script, std::string_view line_endings);
 
-/// Warns if stdin has data, which no command will get, or with `counts_open_pipe` may still get some. Returns whether it did.
-bool warn_of_ignored_input(const Invocation& args, CliContext& cli, bool counts_open_pipe);
+/// invalid_params if stdin has data that no command would get. `cat > FILE` would then empty that file.
+[[nodiscard]] Result<void> check_no_input_is_lost(const Invocation& args, const CliContext& cli);
 
 /// Whether the command line obviously reboots the machine.
 [[nodiscard]] bool is_reboot_command(std::string_view line);

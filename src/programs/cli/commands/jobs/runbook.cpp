@@ -438,7 +438,7 @@ Result<int> run_runbook(const Invocation& args, CliContext& cli) {
     return fail(valid.error());
   const Result<Value> params = named_values(args.all("COMMAND"), "run --runbook");
   if (!params) return fail(params.error());
-  warn_of_ignored_input(args, cli, false);
+  if (auto checked = check_no_input_is_lost(args, cli); !checked) return fail(checked.error());
   const std::string name = args.text("runbook");
   Value body{{"runbook", name}, {"params", *params}};
   if (args.has("keep-available")) body.set("keep_available", true);

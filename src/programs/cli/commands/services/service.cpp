@@ -31,7 +31,6 @@ Result<int> run_service_operation(const Invocation& args, CliContext& cli, NodeS
   const std::string name = args.text("NAME");
   QueryBuilder query(fmt::format("/admin/services/{}/{}", percent_encoded(name), args.command->name));
   add_selectors(args, query);
-  if (!args.values_of("keep-available").empty()) query.add("keep_available", "1");
   if (auto checked = check_selection(args, cli, session); !checked) return fail(checked.error());
   const std::string action = fmt::format("service {} {}", args.command->name, name);
   ServiceWarnings warnings(args, cli, session);
