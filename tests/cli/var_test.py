@@ -151,6 +151,16 @@ class Variables(CliCase):
                 done = self.cli("var", "set", "A=1", *ALL, "--coord", stub.at, "-o", "ndjson")
             self.assertEqual((json.loads(done.lines[-1]).get("status"), done.code == 0), (status, status == "done"), done)
 
+    def test_release_1_5_0_gets_the_change_without_the_acceptance(self):
+        def answer(method, path, body):
+            if "accept" in json.loads(body):
+                return 422, {"code": "invalid_params", "detail": "accept: unknown field"}
+            return 200, {"change_id": 1, "status": "done", "vars": [{"name": "A"}], "nodes": []}
+
+        with StubNode(answer) as stub:
+            done = self.cli("var", "set", "A=1", *ALL, "--accept", "data", "--coord", stub.at, "-o", "json")
+        self.assertEqual((done.code, json.loads(done.out)["status"]), (0, "done"), done)
+
 
 if __name__ == "__main__":
     main()

@@ -85,7 +85,6 @@ Error explain_unknown_var_field(Error error) {
   };
   constexpr Addition additions[] = {
       {"reload", "--reload", "omit --reload and reload the service afterwards"},
-      {"accept", "--accept", "use --force instead"},
       {"move", "var move", "set the value for the new selectors and remove the old entry"},
       {"from", "--from-node and --from-label",
        "set the value for the new selectors and remove the old entry"}};
@@ -127,6 +126,15 @@ std::string var_change_text(const Invocation& args, const Value& body) {
   return text;
 }
 
+/// A writer of release 1.5.0 knows no risks, so there is nothing to accept.
+Result<Value> post_vars(P2PClient& client, const Value& body, const Acceptance& accepted) {
+  if (!accepted.empty()) {
+    Result<Value> change = client.post("/vars", Value(body).set("accept", accepted.to_value()));
+    if (change || !change.error().message().starts_with("accept: unknown field")) return change;
+  }
+  return client.post("/vars", body);
+}
+
 Result<int> submit_vars(const Invocation& args, CliContext& cli,
                         Result<Value> (*read)(const Invocation&, CliContext&)) {
   if (!args.has("node") && !args.has("label"))  // before anyone types a password
@@ -156,8 +164,7 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
       return fail(agreed.error());
   if (!session.deadline()) session.client().set_timeout(session.timeout());
   const Result<Value> change = RiskConsent(args, cli, session.client()).send([&](const Acceptance& accepted) {
-    if (!accepted.empty()) body->set("accept", accepted.to_value());
-    return session.client().post("/vars", *body);
+    return post_vars(session.client(), *body, accepted);
   });
   if (!change && is_var_word_refused(change.error(), *body))
     return fail(with_node_list_hint(change.error(), args));
