@@ -3,7 +3,7 @@ find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 if(NOT BUILD_TESTING)
   return()
 endif()
-set(seconds 600)
+set(seconds 1200)   # the longest take 5 minutes alone, and twice that beside other tests
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")   # each command starts much more slowly
   set(seconds 1800)
   set(arguments_of_seeded --jobs 1)   # four clusters at once overload two cores
