@@ -122,7 +122,8 @@ class Jobs(Fleet):
         with StubNode(answer) as node:
             codes = [self.cli("reboot", "--dry-run", "--accept", risks, "--coord", node.at).code
                      for risks in ("outage", "cluster", "outage:db")]
-        self.assertEqual((codes, planned), ([0, 0, 1], [False, True]))
+            codes.append(self.cli("reboot", "--dry-run", "--allow-outage", "--coord", node.at).code)
+        self.assertEqual((codes, planned), ([0, 0, 1, 0], [False, True, True]))
 
     def test_a_job_with_warnings_is_never_a_plain_success(self):
         outage = "shop: no ready copy remains without a"

@@ -60,6 +60,7 @@ constexpr std::array job_option_fields{
     field<&JobOptions::accept>("accept",
                                "The risks that the request, its runbook or an earlier attempt accepts")
         .omit_empty(),
+    computed<&JobOptions::allows_outage>("allow_outage", "`accept` includes `cluster`").omit_empty(),
     field<&JobOptions::is_forced>("force", "As in the request").omit_empty(),
     field<&JobOptions::waits_for_jobs>("wait_jobs", "As in the request").omit_empty(),
     field<&JobOptions::keeps_available>("keep_available", "As in the request").omit_empty(),

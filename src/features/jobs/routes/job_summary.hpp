@@ -49,6 +49,8 @@ struct JobOptions {
   bool is_forced = false, waits_for_jobs = false;
   bool keeps_available = false, ignores_services = false;
 
+  [[nodiscard]] bool allows_outage() const { return accept.covers(Risk::Kind::cluster); }
+
   static const DocumentType document;
 };
 

@@ -86,7 +86,6 @@ JobOptions shown_options(const JobSpec& spec) {
 void save_acceptance(const JobSpec& spec, Value& saved) {
   if (!traits_of(spec).restarts_nodes) return;
   saved.set("accept", spec.accept.to_value()).set("withdraws_acceptance", spec.keeps_available);
-  if (spec.accept.covers(Risk::Kind::cluster)) saved.set("allow_outage", true);
   saved.set("keep_available", !accepted_by(spec).covers(Risk::Kind::outage));
 }
 

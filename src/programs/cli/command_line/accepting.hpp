@@ -22,7 +22,10 @@ inline constexpr Option accept_option{
 /// It names the default.
 inline constexpr Option keep_available_spelling{.names = "--keep-available", .is_hidden = true};
 
-/// Whether that option was given. A node of release 1.5.0 refuses an outage only if the request says so.
+/// It means --accept cluster.
+inline constexpr Option allow_outage_spelling{.names = "--allow-outage", .is_hidden = true};
+
+/// Whether --keep-available was given. A node of release 1.5.0 refuses an outage only if the request says so.
 [[nodiscard]] bool keeps_available(const Invocation& args);
 
 /// What --accept says.

@@ -90,14 +90,15 @@ class Command(JobSpec):
 
 @dataclass(frozen=True, kw_only=True)
 class _Restarting(JobSpec):
+    allow_outage: bool = False  # the same as accept="cluster"
     force: bool = False  # restart a machine although its checks object
     wait_jobs: bool = False  # wait for the other jobs that the restart would end
     keep_available: bool = False  # refuse even the outages that need no `accept`
     ignore_services: bool = False  # do not wait for deployed services
 
     def members(self) -> Document:
-        return super().members() | without_none(force=self.force or None, wait_jobs=self.wait_jobs or None,
-                                                keep_available=self.keep_available or None,
+        return super().members() | without_none(allow_outage=self.allow_outage or None, force=self.force or None,
+                                                wait_jobs=self.wait_jobs or None, keep_available=self.keep_available or None,
                                                 ignore_services=self.ignore_services or None)
 
 

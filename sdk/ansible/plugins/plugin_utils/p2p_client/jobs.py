@@ -243,22 +243,23 @@ async def _post_retry(session: Session, job_id: str, nodes: str | Sequence[str] 
 
 async def plan_retry(session: Session, /, job_id: str, *, unknown: bool = False,
                      nodes: str | Sequence[str] | Omitted = Omitted.ARGUMENT, accept: Accept = (), force: bool = False,
-                     keep_available: bool = False, ignore_services: bool = False) -> Plan:
+                     allow_outage: bool = False, keep_available: bool = False, ignore_services: bool = False) -> Plan:
     """What `retry` would do."""
     return plan_of(await _post_retry(session, job_id, nodes, accept, dry_run=True, unknown=unknown, force=force or None,
-                                     keep_available=keep_available or None, ignore_services=ignore_services or None), [])
+                                     allow_outage=allow_outage or None, keep_available=keep_available or None,
+                                     ignore_services=ignore_services or None), [])
 
 
 async def retry(session: Session, /, job_id: str, *, unknown: bool = False,
                 nodes: str | Sequence[str] | Omitted = Omitted.ARGUMENT, accept: Accept = (), force: bool = False,
                 env: Mapping[str, Word] | None = None, stdin: bool = False, keep_available: bool = False,
-                ignore_services: bool = False) -> Job | None:
+                allow_outage: bool = False, ignore_services: bool = False) -> Job | None:
     """Starts a job again where it has failed or not run, and with `unknown` also where it may have run. Returns None if there
     is no such machine. `nodes` limits it to these ids. The node stores neither `env` nor the input, so pass them again."""
     session.check_unprotected("retry")
     request = _post_retry(session, job_id, nodes, accept, unknown=unknown, env=variables(env),
                           stdin=input_flag(stdin), force=force or None, keep_available=keep_available or None,
-                          ignore_services=ignore_services or None)
+                          allow_outage=allow_outage or None, ignore_services=ignore_services or None)
     started = await _start(session, request, Selection({}))
     if left := member(started, "left_unknown", list):
         warn(f"job {job_id} is not retried on {names_text(left)}, where it may have run; check there, then pass unknown=True")

@@ -415,6 +415,7 @@ Command jobs_command() {
                        "send standard input to the command; required if the job was started with --stdin"},
                   force_restart_option,
                   accept_option,
+                  allow_outage_spelling,
                   keep_available_spelling,
                   ignore_services_option,
                   plan_job_option,

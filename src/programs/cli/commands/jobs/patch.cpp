@@ -72,7 +72,7 @@ Result<int> patch_machines(const Invocation& args, CliContext& cli, NodeSession&
 
 Result<Value> patch_body(const Invocation& args) {
   Value body = Value::object(), patch{{"security", args.has("security")}, {"reboot", args.has("reboot")}};
-  for (const char* key : {"accept", "force", "wait-jobs", "ignore-services"})
+  for (const char* key : {"accept", "allow-outage", "force", "wait-jobs", "ignore-services"})
     if (args.has(key) && !args.has("reboot"))
       return fail(Errc::invalid_params, std::string("--") + key + ": only valid with --reboot");
   if (args.has("reboot")) add_restart_options(args, body);
@@ -123,6 +123,7 @@ Command patch_command() {
                   {"--reboot-timeout", "DUR", "time limit for each machine's reboot and check", "10m"},
                   {"--wait-offline", "DUR", "patch machines that are off when they return within this time"},
                   accept_option,
+                  allow_outage_spelling,
                   keep_available_spelling,
                   ignore_services_option,
                   wait_jobs_option,

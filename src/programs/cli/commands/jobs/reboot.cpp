@@ -91,6 +91,7 @@ Command reboot_command() {
            wait_jobs_option,
            force_restart_option,
            accept_option,
+           allow_outage_spelling,
            keep_available_spelling,
            ignore_services_option,
            plan_job_option,

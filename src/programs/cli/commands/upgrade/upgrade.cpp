@@ -207,6 +207,7 @@ Command upgrade_command() {
       wait_jobs_option,
       force_restart_option,
       accept_option,
+      allow_outage_spelling,
       {.names = "--keep-available",
        .purpose = "refuse a restart that interrupts a service's last ready copy"},
       ignore_services_option,
