@@ -269,7 +269,7 @@ class Scenarios:
 
     def test_the_inventory_is_refused_if_its_selection_is_unclear(self) -> None:
         for select in ({"node": "!web2"}, {}, None):
-            output = self.ansible("ansible-inventory", "-i", self.inventory("unclear.p2p.yml", select=select), "--graph")
+            output = self.ansible("ansible-inventory", "-i", self.inventory("unclear.p2p.yml", select=select), "--graph", code=1)
             self.assertRegex(" ".join(output.split()), "exclude nothing|select: is empty")
             self.assertNotIn("web-1", output)
 

@@ -21,9 +21,7 @@ bool may_ask_about_risks(const Invocation& args, const CliContext& cli) {
 bool keeps_available(const Invocation& args) { return !args.values_of("keep-available").empty(); }
 
 Result<Acceptance> acceptance_of(const Invocation& args) {
-  Result<Acceptance> accepted = Acceptance::parse(args.values_of("accept"));
-  if (accepted && !args.values_of(allow_outage_spelling.key()).empty()) accepted->add(Risk::Kind::cluster);
-  return accepted;
+  return Acceptance::parse(args.values_of("accept"));
 }
 
 Result<Value> RiskConsent::send(const Send& request) {

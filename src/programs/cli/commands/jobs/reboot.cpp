@@ -33,7 +33,7 @@ Result<Value> with_targets(const Invocation& args, Value body) {
 
 void add_restart_options(const Invocation& args, Value& body) {
   // A node without the restart rule refuses this member, and the order is then planned here.
-  body.set("allow_outage", false);
+  body.set("allow_outage", args.has("allow-outage"));
   for (const auto& [key, member] : {std::pair{"force", "force"},
                                     {"wait-jobs", "wait_jobs"},
                                     {"keep-available", "keep_available"},
