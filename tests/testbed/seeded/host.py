@@ -55,6 +55,7 @@ class Host(Machine):
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self.namespaces.stdout and self.namespaces.stdout.readline() == b"ready\n"
         self.accounts = (self.user, self.user + 500)
+        self.net_namespace = os.readlink(f"/proc/{self.namespaces.pid}/ns/net")
         for name in ("uid_map", "gid_map"):
             pathlib.Path(f"/proc/{self.namespaces.pid}/{name}").write_text(f"0 {self.user} 1\n{NOBODY} {self.accounts[1]} 1\n")
         self.env |= {"HOME": "/home", "PATH": "/usr/local/sbin:" + self.env["PATH"], "P2P_SYSTEM_SERVICES_ALLOW": "*",
@@ -78,11 +79,12 @@ class Host(Machine):
         draft.replace(self.root / path)
 
     def processes(self) -> dict[int, bytes]:
-        """Their command lines. /proc shows only the processes of this seed."""
+        """Their command lines. The machines of other tests have the same accounts, but other networks."""
         found = {}
         for folder in pathlib.Path("/proc").glob("[0-9]*"):
             with contextlib.suppress(OSError):
-                if folder.stat().st_uid in self.accounts and (line := (folder / "cmdline").read_bytes()):
+                is_own = folder.stat().st_uid in self.accounts and os.readlink(folder / "ns/net") == self.net_namespace
+                if is_own and (line := (folder / "cmdline").read_bytes()):
                     found[int(folder.name)] = line
         return found
 
