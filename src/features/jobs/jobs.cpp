@@ -553,7 +553,8 @@ bool Jobs::renew_machine_sources() {
   if (const Leadership* const leadership = parts_.leadership;
       leadership != nullptr && leadership->store().is_shared())
     for (const std::string& id : leadership->coordinators())
-      voters.emplace(id, id == node_id_ || leadership->store().reaches(id));
+      voters.emplace(id,
+                     id == node_id_ ? leadership->store().has_majority() : leadership->store().reaches(id));
   machines_valid_until_ = parts_.loop.clock().now() + max_age_of_nodes;
   const std::tuple sources(parts_.fleet ? parts_.fleet() : nullptr,
                            parts_.hubs ? parts_.hubs() : std::vector<std::string>(), std::move(voters));

@@ -31,6 +31,19 @@ JobMachines::JobMachines(const NodeRows& rows, const std::vector<std::string>& h
     if (row.is_self) self_ = id;
     if ((node.is_coordinator || node.is_hub) && (node.is_up || node.is_expected)) central_.push_back(id);
   }
+  correct_voters();
+}
+
+void JobMachines::correct_voters() {
+  const auto own = voters_.find(self_);
+  if (own == voters_.end() || own->second) return;
+  const auto is_other_and_up = [&](const auto& voter) {
+    return voter.first != self_ && (*this)[voter.first].is_up;
+  };
+  if (2 * std::ranges::count_if(voters_, is_other_and_up) > std::ssize(voters_))
+    for (auto& voter : voters_) voter.second = is_other_and_up(voter);
+  else
+    own->second = true;
 }
 
 const JobMachine& JobMachines::operator[](const std::string& id) const {

@@ -51,6 +51,10 @@ class JobMachines {
   void add_differing(const JobMachines& other, std::set<std::string>& ids) const;
 
  private:
+  /// A coordinator that has lost the majority, for example on a full disk, cannot tell who takes part. If the others are
+  /// enough for one, it assumes that they have it. Otherwise the next majority needs this coordinator.
+  void correct_voters();
+
   std::map<std::string, JobMachine> nodes_;
   std::multimap<std::string, std::string> by_address_, by_only_hub_;  // the live nodes
   JobMachine unknown_;

@@ -154,6 +154,16 @@ TEST(JobPlan, a_retry_knows_the_outcomes_of_an_attempt_that_another_coordinator_
   EXPECT_THAT(nodes_to_retry(attempts).value().again, testing::ElementsAre("y"));
 }
 
+TEST(RestartRule, a_coordinator_without_the_majority_assumes_that_the_others_have_it) {
+  const JobMachines::Voters none{{"c1", false}, {"c2", false}, {"c3", false}};
+  const JobMachines outside(fleet_rows(small_fleet, {}), {}, none);
+  EXPECT_THAT(obstacle_to_restart("c3", outside, {}).value().why, HasSubstr("(missing: c1)"));
+  EXPECT_FALSE(obstacle_to_restart("c1", outside, {}));
+  const JobMachines without_c3(fleet_rows(small_fleet, {"c3"}), {}, none);
+  EXPECT_FALSE(obstacle_to_restart("c2", without_c3, {}));
+  EXPECT_TRUE(obstacle_to_restart("c1", without_c3, {}));
+}
+
 TEST(RestartRule, a_coordinator_restarts_only_if_a_majority_remains) {
   const JobMachines without_c3 = fleet_of(small_fleet, {"c3"});
   EXPECT_FALSE(obstacle_to_restart("c2", fleet_of(small_fleet), {}));
