@@ -164,12 +164,19 @@ class RolloutCrashes(NetworkCase):
             self.ctl.run(*self.deploy_words(version))
         words = self.deploy_words("three")
         (self.ctl.home / "shop/service.toml").write_text("limits.memory_mb = 5\n")
-        for refused in words, ("deploy", "missing/shop"), ("deploy", "shop", "--node", ""):
+        for refused in words, ("deploy", "missing/shop"), ("deploy", "shopp"), ("deploy", "shop", "--node", ""):
             self.ctl.run(*refused, code=2)
             self.assertIn("reported no change", self.ctl.run("deploy", "rollback", "shop", "--yes", code=1))
         self.assertEqual(self.starts("web1")[-1][0], "two")
         self.ctl.run("deploy", "rollback", "shop", "--yes")
         self.assertEqual(self.starts("web1")[-1][0], "one")
+
+    def test_an_account_without_a_cache_folder_gets_the_same_refusal(self) -> None:
+        for version in ("one", "two"):
+            self.ctl.run(*self.deploy_words(version))
+        homeless = {"XDG_CACHE_HOME": "/nonexistent"}
+        self.ctl.run("deploy", "shop", "--node", "", code=2, env=homeless)
+        self.assertIn("reported no change", self.ctl.run("deploy", "rollback", "shop", "--yes", code=1, env=homeless))
 
     def test_a_rollback_after_a_pending_deploy_of_unchanged_files_is_refused(self) -> None:
         for version in ("one", "two"):

@@ -150,7 +150,7 @@ class Restoring(NetworkCase):
         api.wait_password("first-password")
         job = ("run", "--label", "env=prod", "--var", "PASSWORD", "--yes", "--", 'test "$PASSWORD" = third-password')
         self.assertIn("ctl, web: not run: the coordinator has lost a change", str(ctl.ran(*job)))
-        api.set("lower-rank", nodes=["*"], batch=2)
+        api.set("lower-rank", nodes=["*"], force=True)
         self.assertEqual(copy.look()["offered"], [])
         api.set("refused-value", "undone", batch=2)
         self.assertEqual(copy.look()["password"], "second-password")

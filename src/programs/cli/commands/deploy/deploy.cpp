@@ -142,11 +142,6 @@ std::string link_name(const std::string& text) {
   return std::filesystem::is_symlink(path, error) ? path.filename().string() : "";
 }
 
-/// Also for a folder that does not exist.
-std::string service_of_folder(const std::string& text) {
-  return std::filesystem::path(service_named(text + '/')).filename().string();
-}
-
 /// That of --name, or else of the folder.
 Result<std::string> name_to_deploy(const Invocation& args, CliContext& cli,
                                    const std::filesystem::path& folder) {
@@ -318,12 +313,10 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
 }
 
 Result<int> deploy_service(const Invocation& args, CliContext& cli) {
-  if (!args.has("dry-run"))  // until the node has accepted the deployment
-    IdleDeploy(args, cli, args.has("name") ? args.text("name") : service_of_folder(args.text("FOLDER")))
-        .mark();
   const Result<std::filesystem::path> folder = folder_of(args.text("FOLDER"));
-  if (!folder) return fail(folder.error());
-  const Result<std::string> service = name_to_deploy(args, cli, *folder);
+  const Result<std::string> service = folder ? name_to_deploy(args, cli, *folder) : fail(folder.error());
+  // The mark stays until the node has accepted the deployment.
+  if (!args.has("dry-run")) (service ? IdleDeploy(args, cli, *service) : IdleDeploy(cli)).mark();
   if (!service) return fail(service.error());
   if (args.has("file") && args.text("file").empty())
     return fail(Errc::invalid_params, std::string("--file: expected ") + settings_file_rule);

@@ -84,7 +84,7 @@ Result<void> add_rollout_options(const Invocation& args, Value& body) {
 
 Result<std::filesystem::path> folder_of(const std::string& text) {
   std::error_code error;
-  const std::filesystem::path folder = std::filesystem::canonical(text, error);
+  std::filesystem::path folder = std::filesystem::canonical(text, error);
   if (error || !std::filesystem::is_directory(folder, error))
     return fail(Error(Errc::invalid_params, text + ": no such folder")
                     .with("hint", "specify the folder of a service: p2p_admin deploy services/web_check"));

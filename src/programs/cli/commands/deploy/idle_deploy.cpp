@@ -1,34 +1,41 @@
 #include "cli/commands/deploy/idle_deploy.hpp"
 
-#include <fstream>
 #include <functional>
 #include <system_error>
 
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "model/method_path.hpp"
 
 namespace p2p {
+namespace {
 
-IdleDeploy::IdleDeploy(const CliContext& cli) {
-  if (!cli.environment.cache_dir.empty())
-    file_ = general_file_ = std::filesystem::path(cli.environment.cache_dir) / "idle-deploy";
+std::filesystem::path general_mark(const std::filesystem::path& cache) {
+  std::error_code ignored;
+  if (std::filesystem::create_directories(cache, ignored))
+    std::filesystem::permissions(cache, std::filesystem::perms::owner_all, ignored);
+  if (::access(cache.c_str(), W_OK) == 0) return cache / "idle-deploy";
+  return fmt::format("/tmp/p2p_admin-{}-idle-deploy", ::geteuid());
 }
+
+}  // namespace
+
+IdleDeploy::IdleDeploy(const CliContext& cli)
+    : file_(general_mark(cli.environment.cache_dir)), general_file_(file_) {}
 
 IdleDeploy::IdleDeploy(const Invocation& args, const CliContext& cli, const std::string& service)
     : IdleDeploy(cli) {
   const std::string cluster = fmt::format("{} {} {} {}", args.text("context"), args.text("coord"),
                                           cli.environment.context, cli.environment.coord);
-  if (!file_.empty() && is_service_name(service))
-    file_ += fmt::format("-{}-{:x}", service, std::hash<std::string>()(cluster));
+  if (is_service_name(service)) file_ += fmt::format("-{}-{:x}", service, std::hash<std::string>()(cluster));
 }
 
 void IdleDeploy::mark() const {
-  if (file_.empty()) return;
-  std::error_code ignored;
-  if (std::filesystem::create_directories(file_.parent_path(), ignored))
-    std::filesystem::permissions(file_.parent_path(), std::filesystem::perms::owner_all, ignored);
-  std::ofstream(file_, std::ios::trunc).close();
+  // Others can write to /tmp, so it never opens a file that exists.
+  ::unlink(file_.c_str());
+  ::mknod(file_.c_str(), S_IFREG | S_IRUSR | S_IWUSR, 0);
 }
 
 void IdleDeploy::clear() const {
@@ -38,9 +45,10 @@ void IdleDeploy::clear() const {
 
 bool IdleDeploy::is_marked() const {
   const auto is_recent = [](const std::filesystem::path& file) {
-    std::error_code missing;
-    const auto marked = std::filesystem::last_write_time(file, missing);
-    return !missing && std::filesystem::file_time_type::clock::now() - marked < counts_for;
+    struct stat facts{};
+    return ::lstat(file.c_str(), &facts) == 0 && facts.st_uid == ::geteuid() &&
+           std::chrono::system_clock::now() - std::chrono::system_clock::from_time_t(facts.st_mtime) <
+               counts_for;
   };
   return is_recent(file_) || is_recent(general_file_);
 }

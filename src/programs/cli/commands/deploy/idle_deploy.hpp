@@ -4,7 +4,7 @@
 //  2. `deploy` is refused, so the cluster still runs the good version, and may never have heard of the attempt.
 //  3. The rollback would undo that version. It finds the mark, and is refused too.
 //
-// The mark is an empty file in the user's cache folder. Without that folder there is none.
+// The mark is an empty file in the user's cache folder, or in /tmp for an account that cannot have one.
 #pragma once
 
 #include <chrono>
@@ -21,7 +21,7 @@ class IdleDeploy {
   /// An older mark has nothing to do with the present command.
   static constexpr std::chrono::minutes counts_for{5};
 
-  /// For a command line that cannot be read. Its mark counts for every service.
+  /// For a command line that names no service. Its mark counts for every service.
   explicit IdleDeploy(const CliContext& cli);
   IdleDeploy(const Invocation& args, const CliContext& cli, const std::string& service);
 
@@ -31,7 +31,7 @@ class IdleDeploy {
   [[nodiscard]] bool is_marked() const;
 
  private:
-  std::filesystem::path file_, general_file_;  // empty: there is none
+  std::filesystem::path file_, general_file_;
 };
 
 }  // namespace p2p
