@@ -1,11 +1,12 @@
 """Retries, idempotency keys and the restart rule with three coordinators."""
 
 import concurrent.futures
+import os
 import signal
 import unittest
 
 from credentials import request
-from testbed.network.quorum import QuorumCase
+from testbed.network.quorum import QuorumCase, etcd_of
 from testbed.wire import until
 
 
@@ -54,6 +55,19 @@ class QuorumJobs(QuorumCase):
         for each in self.hubs:
             until(lambda each=each: request(each, "POST", f"/jobs/{first}/retry", {}).json.get("total_count") == 0, self.logs)
         self.assertEqual(runs.read_text(), "x\n")
+
+    def test_a_coordinator_that_has_lost_its_vote_refuses_to_restart_another(self):
+        self.start_three()
+        voteless, other = self.others(self.hub)
+        for pid in etcd_of(voteless):
+            os.kill(pid, signal.SIGSTOP)
+            self.addCleanup(os.kill, pid, signal.SIGCONT)
+
+        def plan(machine):
+            return voteless.ran("reboot", "--node", machine.name, "--dry-run", "--accept", "outage")
+
+        until(lambda: f"no majority (missing: {voteless.name})" in plan(other).stderr, lambda: plan(other), 60)
+        self.assertNotIn("no majority", plan(voteless).stderr)
 
 
 if __name__ == "__main__":
