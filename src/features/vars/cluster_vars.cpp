@@ -281,9 +281,13 @@ void ClusterVars::change(const VarRequest& request, const CallerPtr& by,
   const std::vector<Selection> selections = request.selections_in(table_.snapshot().entries);
   if (auto known = request.reloads ? check_reload_known(selections) : Result<void>(); !known)
     return done(fail(known.error()));
+  const auto all = machines();
+  const auto is_selected = [&](const RuleMachine& machine) { return any_selects(selections, machine); };
+  // Selectors that match nothing are a mistake if a service on any machine reads the variable.
+  const bool asks_all = std::ranges::none_of(all, is_selected);
   std::vector<std::string> ids;
-  for (const RuleMachine& machine : machines())
-    if (!machine.is_older && any_selects(selections, machine)) ids.push_back(machine.id);
+  for (const RuleMachine& machine : all)
+    if (!machine.is_older && (asks_all || is_selected(machine))) ids.push_back(machine.id);
   ask(std::move(ids), Value::object(),
       [this, request, by, differences, done = std::move(done)](VarReports reports) mutable {
         if (node_.peers.revocations().is_revoked(*by)) return done(fail(Errc::unauthenticated, "revoked"));
