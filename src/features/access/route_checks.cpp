@@ -62,10 +62,11 @@ void record_login(const GrantedLogin& login, const char* method, AuditEvent& eve
 
 Result<void> check_no_member_ignored(const ChangeCall& call) {
   constexpr std::size_t max_named = 20;
-  if (call.ignored.empty()) return {};
-  return fail(Errc::invalid_params,
-              "unknown or unused members of the request: " + names_text(call.ignored, max_named) +
-                  "; check their spelling and types");
+  std::vector<std::string> unknown = call.ignored;
+  std::erase(unknown, "dry_run");  // any value but false has been refused already
+  if (unknown.empty()) return {};
+  return fail(Errc::invalid_params, "unknown or unused members of the request: " +
+                                        names_text(unknown, max_named) + "; check their spelling and types");
 }
 
 }  // namespace p2p

@@ -55,8 +55,7 @@ constexpr std::array issued_join_token_fields{
     embedded<&IssuedJoinToken::shown>(),
     field<&IssuedJoinToken::hub_loss>("hub_loss").omit_empty(),
     field<&IssuedJoinToken::secrets_granted>("secrets_granted").omit_empty(),
-    field<&IssuedJoinToken::warnings>(
-        "warnings", "Names ignored members of the request, and data that stays on a replaced machine")
+    field<&IssuedJoinToken::warnings>("warnings", "Names data that stays on a replaced machine")
         .omit_empty()};
 
 constexpr std::array join_token_row_fields{

@@ -136,8 +136,7 @@ constexpr std::array user_credential_fields{
     field<&UserCredential::api_key>("api_key").omit_empty(),
     field<&UserCredential::expires>("expires", "When the API key expires").when<&is_api_key_credential>(),
     embedded<&UserCredential::confirmations>().when<&UserCredential::has_changed_table>(),
-    field<&UserCredential::warnings>("warnings",
-                                     "For example, about members of the request that were ignored")
+    field<&UserCredential::warnings>("warnings", "For example, that single sign-on has no provider")
         .omit_empty()};
 
 constexpr std::array login_request_fields{
