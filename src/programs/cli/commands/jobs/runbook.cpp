@@ -109,8 +109,6 @@ Result<Value> restart_job_to_store(const Invocation& args, Result<Value> job) {
   const Result<Acceptance> accepted = acceptance_of(args);
   if (!accepted) return fail(accepted.error());
   if (!job) return job;
-  if (!args.has("allow-outage"))
-    std::erase_if(job->make_object(), [](const Member& each) { return each.first == "allow_outage"; });
   return with_acceptance(*std::move(job), *accepted);
 }
 
