@@ -23,7 +23,7 @@ std::filesystem::path general_mark(const std::filesystem::path& cache) {
 }  // namespace
 
 IdleDeploy::IdleDeploy(const CliContext& cli)
-    : file_(general_mark(cli.environment.cache_dir)), general_file_(file_) {}
+    : clock_(cli.clock), file_(general_mark(cli.environment.cache_dir)), general_file_(file_) {}
 
 IdleDeploy::IdleDeploy(const Invocation& args, const CliContext& cli, const std::string& service)
     : IdleDeploy(cli) {
@@ -44,11 +44,10 @@ void IdleDeploy::clear() const {
 }
 
 bool IdleDeploy::is_marked() const {
-  const auto is_recent = [](const std::filesystem::path& file) {
+  const auto is_recent = [this](const std::filesystem::path& file) {
     struct stat facts{};
     return ::lstat(file.c_str(), &facts) == 0 && facts.st_uid == ::geteuid() &&
-           std::chrono::system_clock::now() - std::chrono::system_clock::from_time_t(facts.st_mtime) <
-               counts_for;
+           clock_.wall() - WallTime(std::chrono::seconds(facts.st_mtime)) < counts_for;
   };
   return is_recent(file_) || is_recent(general_file_);
 }

@@ -31,6 +31,7 @@ class IdleDeploy {
   [[nodiscard]] bool is_marked() const;
 
  private:
+  const Clock& clock_;
   std::filesystem::path file_, general_file_;
 };
 
