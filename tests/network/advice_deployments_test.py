@@ -124,9 +124,11 @@ class Deployments(AdviceCase):
     def test_undoing_a_rollback_that_has_stopped_shows_only_the_undo(self):
         for version in 1, 2:
             self.deploy("undone", version, "--node", "web1,web2", settings=GIVES_UP)
+        later = self.ctl.json("deploy", "ls", "undone")["package"][:7]
         self.cause("start", "undone")
         self.assertIn("rollout stopped", self.ctl.ran("deploy", "rollback", "undone", "--batch", "1").stdout)
-        self.assertRegex(self.ctl.run("deploy", "rollback", "undone"), r"\Aundo undone .*\nrolled back on 1 node: .*\n\Z")
+        undo = self.ctl.run("deploy", "rollback", "undone", "--to", later)
+        self.assertRegex(undo, r"\Aundo undone .*\nrolled back on 1 node: .*\n\Z")
         self.assert_fixed("undone", 2, self.web1, self.web2)
 
     def test_a_service_whose_machine_has_lost_a_label_gets_no_fix_and_starts_with_the_label(self):

@@ -138,7 +138,7 @@ class Advice(NetworkCase):
         self.enter("p2p_admin var set SIZE=2 --node web --for pair")
         self.assertEqual(self.look("pair"), {"key": "second-key", "size": 2})
         self.enter("p2p_admin var set SIZE=large --node web --force", code=2)
-        self.enter("p2p_admin var set SIZE=large --label size=any --for pair")
+        self.enter("p2p_admin var set SIZE=large --label size=any --for pair --force")
         self.enter("p2p_admin var rm SIZE --node web --force", code=7)
         self.enter("p2p_admin label web size=any")
         until(lambda: "not an integer" in self.problem("variable_not_applied")["problem"], self.problems, 60)
