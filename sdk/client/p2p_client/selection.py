@@ -206,7 +206,8 @@ async def _may_ignore_exclusions(session: Session, selection: Selection) -> bool
     """Whether there are exclusions, and a node runs a release before 2.0.0."""
     if not any(term.startswith("!") for name in ("node", "tag", "label") for term in selection.terms(name)):
         return False
-    return any(node.version and node.protocol_level < _SAFE_DEFAULTS_LEVEL for node in await selected_nodes(session, Selection({})))
+    nodes = await selected_nodes(session, Selection({}))
+    return any(node.version and node.protocol_level < _SAFE_DEFAULTS_LEVEL for node in nodes)
 
 
 async def check_selection(session: Session, selection: Selection) -> None:
