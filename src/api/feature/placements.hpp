@@ -41,6 +41,8 @@ class Placements {
 
   [[nodiscard]] virtual Failover failover(std::string_view folder) const = 0;
   [[nodiscard]] virtual bool is_rolling(std::string_view folder) const = 0;
+  /// Whether `status` reports data_lost for the copy on `node`, or data_left_behind on another node.
+  [[nodiscard]] virtual bool has_missed_data(std::string_view folder, std::string_view node) const = 0;
   /// The folders of exclusive services, and for each whether a drain, a rollout or the orderly stop of its node is moving the copy.
   [[nodiscard]] virtual std::map<std::string, bool> exclusive_services() const = 0;
 

@@ -30,6 +30,7 @@ class DeployedEverywhere final : public Placements, public StoreProblems {
   }
   [[nodiscard]] Failover failover(std::string_view) const override { return {}; }
   [[nodiscard]] bool is_rolling(std::string_view) const override { return false; }
+  [[nodiscard]] bool has_missed_data(std::string_view, std::string_view) const override { return false; }
   [[nodiscard]] std::map<std::string, bool> exclusive_services() const override { return {}; }
   [[nodiscard]] std::vector<Program> programs() const override { return {}; }
   [[nodiscard]] bool may_be_stopping(std::string_view, std::string_view) const override { return false; }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/time/calendar_time.hpp"
+#include "deploy/data/data_warnings.hpp"
 
 namespace p2p {
 namespace {
@@ -75,6 +76,14 @@ Failover PlacementLookup::failover(std::string_view folder) const {
 bool PlacementLookup::is_rolling(std::string_view folder) const {
   const Deployment* const deployment = table_.snapshot().find(folder);
   return deployment != nullptr && deployment->is_rolling();
+}
+
+bool PlacementLookup::has_missed_data(std::string_view folder, std::string_view node) const {
+  const Deployment* const deployment = table_.snapshot().find(folder);
+  if (deployment == nullptr || !may_miss_data(*deployment)) return false;
+  const MissedData missed = missed_data(*deployment, node_.view.known_nodes());
+  return std::ranges::count(missed.lost_on, node) > 0 ||
+         (!missed.left_on.empty() && std::ranges::count(missed.left_on, node) == 0);
 }
 
 std::map<std::string, bool> PlacementLookup::exclusive_services() const {

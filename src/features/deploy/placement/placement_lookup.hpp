@@ -28,6 +28,7 @@ class PlacementLookup final : public Placements {
   [[nodiscard]] std::function<bool(const std::string&)> placed_so_far() const override;
   [[nodiscard]] Failover failover(std::string_view folder) const override;
   [[nodiscard]] bool is_rolling(std::string_view folder) const override;
+  [[nodiscard]] bool has_missed_data(std::string_view folder, std::string_view node) const override;
   [[nodiscard]] std::map<std::string, bool> exclusive_services() const override;
   [[nodiscard]] std::vector<Program> programs() const override;
   [[nodiscard]] bool may_be_stopping(std::string_view folder, std::string_view node) const override;
