@@ -27,12 +27,14 @@ class ServiceBackup(MachinesTest):
         self.assertIn("unreadable: open failed", ctl.run("p2p_admin service backup db /root/db.tar", code=3).err)
         first.run(f"rm {data}/unreadable")
         ctl.run("test ! -e /root/db.tar && p2p_admin service backup db /root/db.tar")
-        self.assertEqual(ctl.run("tar -tf /root/db.tar").out.split(), ["dump.rdb", "keys", "sealed/"])
+        self.assertEqual(ctl.run("tar -tf /root/db.tar --exclude .p2p-restore").out.split(), ["dump.rdb", "keys", "sealed/"])
 
         first.run("redis-cli -p 7000 set rows 43")
-        failed = ctl.run("cd /root; head -c 30M /dev/zero >large; tar -cz large | p2p_admin service restore db -", code=3)
+        failed = ctl.run("cd /root; head -c 30M /dev/zero >large; tar -cz large | p2p_admin service restore db - --accept data",
+                         code=3)
         self.assertIn("disk full", failed.err)
         self.assertEqual(first.run("redis-cli -p 7000 get rows").out, "43\n")
+        self.assertIn("checksum is correct", ctl.run("p2p_admin service restore db /root/db.tar --dry-run").out)
         ctl.run("p2p_admin service restore db /root/db.tar")
         self.assertEqual(first.run("redis-cli -p 7000 get rows").out, "42\n")
 
@@ -53,7 +55,7 @@ class ServiceBackup(MachinesTest):
             ctl.put(f"/root/{name}/service.toml", f"stateful = true\n{settings}")
             ctl.put(f"/root/{name}/main.py", "from service_framework import BaseService\nclass Run(BaseService): pass\n")
             ctl.run(f"p2p_admin deploy /root/{name} --node web-1 --healthy-for 0s")
-            ctl.run(f"cd /root; echo 42 >rows; tar -c rows | p2p_admin service restore {name} - --node web-2")
+            ctl.run(f"cd /root; echo 42 >rows; tar -c rows | p2p_admin service restore {name} - --node web-2 --accept data")
             self.assertEqual(second.read(f"/var/lib/{data}/rows"), "42\n")
 
 

@@ -63,8 +63,9 @@ class BackupCase(HubCase):
         return ran.stdout + ran.stderr
 
     def restore(self, content, *options, code=0):
+        """It accepts an archive without a manifest."""
         (self.ctl.home / "given.tar").write_bytes(content)
-        return self.works("restore", "db", "given.tar", *options, code=code)
+        return self.works("restore", "db", "given.tar", "--accept", "data:db", *options, code=code)
 
     @contextlib.contextmanager
     def piped(self, *words):

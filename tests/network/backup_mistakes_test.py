@@ -21,9 +21,9 @@ class BackupMistakes(BackupCase):
 
     def go_back(self, said):
         """Follows the first advice in the output."""
-        folder = re.search(r"`tar c -C (\S+) \. \| p2p_admin service restore db -`", said)[1]
+        folder, options = re.search(r"`tar c -C (\S+) \. \| p2p_admin service restore db - (.*?)`", said).groups()
         done("tar", "cf", self.file, "-C", folder, ".")
-        self.works("restore", "db", "db.tar")
+        self.works("restore", "db", "db.tar", *options.split())
         self.assertEqual(self.log()[-1], "start old")
 
     def test_a_second_restore_of_a_corrupt_archive_keeps_the_original_data(self):
@@ -32,7 +32,7 @@ class BackupMistakes(BackupCase):
         self.go_back(self.restore(corrupt, code=3))
         self.assertEqual(self.set_aside(), ["former", "replaced-1", "replaced-2"])
         self.assertNotIn("earlier restore", self.restore(archive(("rows", b"new\n"))))
-        self.assertEqual(self.set_aside(), ["former"])
+        until(lambda: self.set_aside() == ["former"], self.set_aside, 60)
 
     def test_a_restore_that_would_set_aside_too_much_is_refused_and_deletes_nothing(self):
         wrapped = archive(("wrap/rows", b"new\n"))
@@ -58,10 +58,9 @@ class BackupMistakes(BackupCase):
         self.restore(archive(("rows", b"new\n")))
         self.assertEqual((self.data / ".p2p-restore/former/base/table").read_text(), "good\n")
 
-    def test_an_archive_with_a_wrapping_folder_is_named_and_deletes_nothing(self):
+    def test_an_archive_with_a_wrapping_folder_deletes_nothing(self):
         for _ in range(3):
             said = self.restore(archive(("wrap/rows", b"new\n")))
-            self.assertIn("no top-level name in common", said)
         self.go_back(said)
 
     def test_a_backup_warns_of_a_misleading_name_and_an_altered_time_but_not_of_former_data(self):
@@ -70,7 +69,7 @@ class BackupMistakes(BackupCase):
         os.utime(self.data / "rows", (0, -315_000_000))
         self.assertRegex(self.works("backup", "db", "db.tgz", "--live"), "(?s)plain tar file.*rows: its time is not between 1970")
         done("tar", "cf", self.file, "-C", self.data, "rows")
-        self.works("restore", "db", "db.tar")
+        self.works("restore", "db", "db.tar", "--accept", "data")
         self.assertEqual((self.data / "rows").stat().st_mtime, -315_000_000)
 
     def test_a_backup_of_an_empty_folder_does_not_stop_the_copy(self):

@@ -25,7 +25,8 @@ class ServiceBackup(BackupCase):
         self.assertRegex(self.works("backup", "db", "db.tar"),
                          r"(?s)ok: backed up db on db1.*it is running.*keys: it is a link.*socket: left out")
         self.await_log("stop", "start old")
-        self.assertEqual(done("tar", "-tf", self.file).split(), ["keys", "rows"])
+        self.assertEqual(done("tar", "-tf", self.file).split(),
+                         [".p2p-restore/", ".p2p-restore/manifest.json", "keys", "rows", ".p2p-restore/sha256"])
 
         (self.data / "rows").write_text("later\n")
         said = self.works("restore", "db", "db.tar")
@@ -110,7 +111,7 @@ class ServiceBackup(BackupCase):
 
     def test_a_restore_that_a_power_cut_interrupts_is_settled_before_the_copy_starts(self):
         work = self.data / ".p2p-restore"
-        with self.piped("restore", "db", "-") as client:
+        with self.piped("restore", "db", "-", "--accept", "data") as client:
             client.stdin.write(archive(("rows", b"new\n"), ("large", LARGE))[:1_000_000])
             until((work / "incoming/large").exists, self.db1.text)
 

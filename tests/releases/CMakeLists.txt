@@ -53,3 +53,7 @@ add_test(NAME releases.1.5.0.Outages COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TES
 set_tests_properties(releases.1.5.0.Outages PROPERTIES LABELS releases FIXTURES_REQUIRED release_1.5.0 TIMEOUT 600
   ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin;P2P_OLD_ADMIN=${folder}/build/quick/p2p_admin"
   SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")
+add_test(NAME releases.1.5.0.Archives COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/archives_test.py)
+set_tests_properties(releases.1.5.0.Archives PROPERTIES LABELS releases FIXTURES_REQUIRED release_1.5.0 TIMEOUT 600
+  ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin;P2P_OLD_ADMIN=${folder}/build/quick/p2p_admin"
+  SKIP_REGULAR_EXPRESSION "Ran [0-9]+ tests? in [0-9.]+s\n\nOK \\(skipped=")

@@ -1,5 +1,6 @@
 // A whole folder as a stream in the tar format, with its modes, times and links. Owners and extended attributes are not restored.
 //
+// An archive that is written here begins with a manifest and ends with a checksum (folder_tar_manifest.hpp).
 // Neither direction follows a symbolic link, even one that another process creates meanwhile.
 //
 // Threads: any. The calls block.
@@ -9,10 +10,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "archive/folder_tar_manifest.hpp"
 #include "base/result.hpp"
 
 namespace p2p {
@@ -23,7 +26,8 @@ inline constexpr std::size_t max_tar_path = 3072, max_tar_depth = 128;
 inline constexpr std::size_t max_tar_folder_bytes = std::size_t{256} << 20;
 
 struct TarTotals {
-  std::uint64_t entries = 0, bytes = 0;  ///< the bytes are those in files
+  std::uint64_t entries = 0, bytes = 0;   ///< the bytes are those in files
+  std::optional<TarManifest> manifest{};  ///< with one, the archive's checksum is correct too
 };
 
 struct TarOptions {
@@ -32,6 +36,8 @@ struct TarOptions {
   std::map<std::string, std::string, std::less<>> left_out{};
   /// Gets "PATH: what has happened" for each entry that is left out, is altered, points outside, or changes while it is read.
   std::function<void(const std::string&)> warn;
+  /// May refuse an archive that is being read, before anything is unpacked. The manifest has not been verified yet.
+  std::function<Result<void>(const std::optional<TarManifest>&)> admit{};
 };
 
 using TarSink = std::function<Result<void>(std::string_view)>;
@@ -39,13 +45,16 @@ using TarSink = std::function<Result<void>(std::string_view)>;
 using TarSource = std::function<Result<std::string_view>()>;
 
 /// After an error, the output lacks the mark that ends an archive.
-[[nodiscard]] Result<TarTotals> write_folder_tar(int folder, const TarSink& sink, const TarOptions& options);
+[[nodiscard]] Result<TarTotals> write_folder_tar(int folder, const TarManifest& manifest, const TarSink& sink,
+                                                 const TarOptions& options);
 
 /// Unpacks an archive, which may be compressed with gzip, into an empty folder. It fails with invalid_params if the archive is
-/// incomplete, or has a device or a path that leaves the folder. It fails before the disk is completely full. The caller
-/// syncs the files, or deletes them after an error.
+/// incomplete or damaged, or has a device or a path that leaves the folder. It fails before the disk is completely full. The
+/// caller syncs the files, or deletes them after an error.
 [[nodiscard]] Result<TarTotals> read_folder_tar(const TarSource& source, int folder,
                                                 const TarOptions& options);
+/// The same without writing anything, so it does not notice links that cannot be created or followed.
+[[nodiscard]] Result<TarTotals> verify_folder_tar(const TarSource& source, const TarOptions& options);
 
 /// The sorted names in an open folder.
 [[nodiscard]] Result<std::vector<std::string>> names_in_folder(int folder, std::string_view path);

@@ -51,8 +51,9 @@ std::array<timespec, 2> times_of_entry(time_t modified) { return {{{0, UTIME_OMI
 
 class FolderTarReader {
  public:
-  FolderTarReader(const TarSource& source, int folder, const TarOptions& options)
-      : input_(source), root_(folder), options_(options) {}
+  /// Without a folder, nothing is written.
+  FolderTarReader(const TarSource& source, std::optional<int> folder, const TarOptions& options)
+      : input_(source), root_(folder.value_or(-1)), is_unpacking_(folder.has_value()), options_(options) {}
 
   Result<TarTotals> read() {
     if (!archive_ || libarchive.read_support_format_tar(archive_.get()) != ARCHIVE_OK) return failure();
@@ -62,15 +63,18 @@ class FolderTarReader {
       const int status = libarchive.read_next_header(archive_.get(), &entry);
       if (status == ARCHIVE_EOF) break;
       if (status != ARCHIVE_OK && !is_about_locale(status)) return failure();
-      if (auto added = add(entry); !added) return fail(added.error());
+      if (auto added = take(entry); !added) return fail(added.error());
     }
-    const auto end = static_cast<std::uint64_t>(libarchive.read_header_position(archive_.get()));
-    if (auto checked = input_.check_end(end); !checked) return fail(checked.error());
+    if (auto checked = input_.check_end(header_position()); !checked) return fail(checked.error());
+    if (stage_ == Stage::before_manifest || stage_ == Stage::before_checksum)
+      return damaged_archive("its checksum is missing");
     if (auto finished = finish_folders(); !finished) return fail(finished.error());
     return totals_;
   }
 
  private:
+  enum class Stage { at_start, without_manifest, before_manifest, before_checksum, verified };
+
   static la_ssize_t supply(archive* /*to*/, void* self, const void** bytes) {
     FolderTarReader& reader = *static_cast<FolderTarReader*>(self);
     const Result<std::string_view> next = reader.input_.next();
@@ -78,6 +82,8 @@ class FolderTarReader {
       reader.input_error_ = next.error();
       return ARCHIVE_FATAL;
     }
+    if (reader.stage_ != Stage::without_manifest && reader.stage_ != Stage::verified)
+      reader.digest_.add(*next);
     *bytes = next->data();
     return static_cast<la_ssize_t>(next->size());
   }
@@ -94,9 +100,64 @@ class FolderTarReader {
     return input_error_ ? fail(*input_error_) : damaged_archive("tar: " + reason());
   }
 
-  Result<void> add(archive_entry* entry) {
-    const char* const name = libarchive.entry_pathname(entry);
+  [[nodiscard]] std::uint64_t header_position() const {
+    return static_cast<std::uint64_t>(libarchive.read_header_position(archive_.get()));
+  }
+  [[nodiscard]] Result<void> admit() const {
+    return options_.admit ? options_.admit(totals_.manifest) : Result<void>();
+  }
+
+  Result<void> take(archive_entry* entry) {
+    const char *const name = libarchive.entry_pathname(entry), *const group = libarchive.entry_gname(entry);
     if (name == nullptr) return damaged_archive("an entry has no name");
+    const std::string_view path = name;
+    const bool is_marked = group != nullptr && std::string_view(group) == tar_group_mark;
+    if (stage_ == Stage::at_start) {
+      stage_ = is_marked ? Stage::before_manifest : Stage::without_manifest;
+      if (auto admitted = is_marked ? Result<void>() : admit(); !admitted) return admitted;
+    }
+    if (stage_ == Stage::verified || is_marked == (stage_ == Stage::without_manifest))
+      return damaged_archive("entries have been added to it");
+    if (stage_ == Stage::before_manifest) return take_manifest(path);
+    if (stage_ == Stage::before_checksum && path == tar_checksum_path) return take_checksum();
+    return add(entry, path);
+  }
+
+  Result<void> take_manifest(std::string_view path) {
+    if (path == tar_notes_folder) return {};
+    if (path != tar_manifest_path) return damaged_archive("its beginning is missing");
+    const Result<std::string> text = read_note();
+    const Result<TarManifest> manifest = text ? TarManifest::parse(*text) : fail(text.error());
+    if (!manifest) return fail(manifest.error());
+    totals_.manifest = *manifest;
+    stage_ = Stage::before_checksum;
+    return admit();
+  }
+
+  Result<void> take_checksum() {
+    const std::optional<std::string> actual = digest_.finish(header_position());
+    stage_ = Stage::verified;
+    const Result<std::string> stated = read_note();
+    if (!stated) return fail(stated.error());
+    if (actual != *stated) return damaged_archive("its contents do not match its checksum");
+    return {};
+  }
+
+  Result<std::string> read_note() {
+    for (std::string text;;) {
+      const void* bytes = nullptr;
+      std::size_t size = 0;
+      la_int64_t offset = 0;
+      const int status = libarchive.read_data_block(archive_.get(), &bytes, &size, &offset);
+      if (status == ARCHIVE_EOF) return text;
+      if (status != ARCHIVE_OK) return failure();
+      if (text.size() + size > max_tar_note_bytes)
+        return damaged_archive("its manifest or checksum is too large");
+      text.append(static_cast<const char*>(bytes), size);
+    }
+  }
+
+  Result<void> add(archive_entry* entry, std::string_view name) {
     const Result<TarPath> path = split_tar_path(name);
     if (!path) return fail(path.error());
     const bool is_folder = libarchive.entry_filetype(entry) == AE_IFDIR;
@@ -106,22 +167,37 @@ class FolderTarReader {
         options_.warn(left_out->first + ": left out, because " + left_out->second);
       return {};
     }
+    if (!is_unpacking_) return only_count(*path, entry);
     if (auto room = check_room(*path, 0); !room) return room;
     const Result<UniqueFd> parent = open_folder(*path, path->parts.size() - 1);
     if (!parent) return fail(parent.error());
     ++totals_.entries;
     if (is_folder) return add_folder(*path, entry);
-    // As with tar, a later entry replaces an earlier one.
-    if (::unlinkat(parent->get(), path->name(), 0) != 0 && errno != ENOENT)
-      return system_failure(path->shown(), "replace");
-    if (const char* const first = libarchive.entry_hardlink(entry))
-      return add_hard_link(parent->get(), *path, first);
+    const char* const first = libarchive.entry_hardlink(entry);
+    if (first == nullptr && libarchive.entry_filetype(entry) == AE_IFREG)
+      return add_file(parent->get(), *path, entry);
+    if (auto removed = remove_earlier(parent->get(), *path); !removed) return removed;
+    if (first != nullptr) return add_hard_link(parent->get(), *path, first);
     switch (libarchive.entry_filetype(entry)) {
-      case AE_IFREG: return add_file(parent->get(), *path, entry);
       case AE_IFLNK: return add_link(parent->get(), *path, entry);
       case AE_IFIFO: return add_pipe(parent->get(), *path, entry);
       default: return refused_entry(path->text, "it is a device or a socket");
     }
+  }
+
+  /// As with tar, a later entry replaces an earlier one.
+  static Result<void> remove_earlier(int parent, const TarPath& path) {
+    if (::unlinkat(parent, path.name(), 0) == 0 || errno == ENOENT) return {};
+    return system_failure(path.shown(), "replace");
+  }
+
+  Result<void> only_count(const TarPath& path, archive_entry* entry) {
+    ++totals_.entries;
+    if (libarchive.entry_hardlink(entry) != nullptr) return {};
+    const mode_t type = libarchive.entry_filetype(entry);
+    if (type == AE_IFREG) totals_.bytes += static_cast<std::uint64_t>(libarchive.entry_size(entry));
+    if (type == AE_IFREG || type == AE_IFDIR || type == AE_IFLNK || type == AE_IFIFO) return {};
+    return refused_entry(path.text, "it is a device or a socket");
   }
 
   /// Opens the first `count` parts of the path, and creates those that are missing.
@@ -189,10 +265,16 @@ class FolderTarReader {
   }
 
   Result<void> add_file(int parent, const TarPath& path, archive_entry* entry) {
-    const UniqueFd file(::openat(parent, path.name(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
-                                 S_IRUSR | S_IWUSR));
+    constexpr int flags = O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC;
+    // Names rarely repeat, so this saves a look-up for each file.
+    UniqueFd file(::openat(parent, path.name(), flags, S_IRUSR | S_IWUSR));
+    if (!file && errno == EEXIST) {
+      if (auto removed = remove_earlier(parent, path); !removed) return removed;
+      file.reset(::openat(parent, path.name(), flags, S_IRUSR | S_IWUSR));
+    }
     const std::string shown = path.shown();
     if (!file) return system_failure(shown, "create");
+    la_int64_t end = 0;
     for (;;) {
       const void* bytes = nullptr;
       std::size_t size = 0;
@@ -201,12 +283,13 @@ class FolderTarReader {
       if (status == ARCHIVE_EOF) break;
       if (status != ARCHIVE_OK) return failure();
       if (auto room = check_room(path, size); !room) return room;
-      if (::lseek(file.get(), offset, SEEK_SET) < 0) return system_failure(shown, "seek");
+      if (offset != end && ::lseek(file.get(), offset, SEEK_SET) < 0) return system_failure(shown, "seek");
       if (auto written = write_all(file.get(), {static_cast<const char*>(bytes), size}, shown); !written)
         return written;
+      end = offset + static_cast<la_int64_t>(size);
     }
     const la_int64_t size = libarchive.entry_size(entry);
-    if (::ftruncate(file.get(), size) != 0) return system_failure(shown, "write");
+    if (size != end && ::ftruncate(file.get(), size) != 0) return system_failure(shown, "write");
     totals_.bytes += static_cast<std::uint64_t>(size);
     return set_attributes(file.get(), path, mode_of(path, entry), libarchive.entry_mtime(entry));
   }
@@ -248,12 +331,15 @@ class FolderTarReader {
 
   TarInput input_;
   const int root_;
+  const bool is_unpacking_;
   const TarOptions& options_;
   std::optional<Error> input_error_;
   const std::unique_ptr<archive, int (*)(archive*)> archive_{libarchive.read_new(), libarchive.read_free};
   std::map<std::string, std::pair<mode_t, time_t>> folders_;
   std::size_t folder_bytes_ = 0;
   std::set<std::string> warned_;
+  Stage stage_ = Stage::at_start;
+  TarDigest digest_;
   TarTotals totals_;
 };
 
@@ -262,6 +348,11 @@ class FolderTarReader {
 Result<TarTotals> read_folder_tar(const TarSource& source, int folder, const TarOptions& options) {
   if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
   return FolderTarReader(source, folder, options).read();
+}
+
+Result<TarTotals> verify_folder_tar(const TarSource& source, const TarOptions& options) {
+  if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
+  return FolderTarReader(source, std::nullopt, options).read();
 }
 
 }  // namespace p2p

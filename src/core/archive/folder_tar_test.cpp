@@ -38,20 +38,27 @@ class FolderTar : public testing::Test {
       written_ += bytes;
       return meanwhile ? meanwhile() : Result<void>();
     };
-    if (auto totals = write_folder_tar(folder.get(), sink, options_); !totals) return fail(totals.error());
+    if (auto totals = write_folder_tar(folder.get(), manifest_, sink, options_); !totals)
+      return fail(totals.error());
     return written_;
+  }
+
+  static TarSource in_pieces(std::string_view archive) {
+    return [archive]() mutable -> Result<std::string_view> {
+      const std::string_view piece = archive.substr(0, 333);
+      archive.remove_prefix(piece.size());
+      return piece;
+    };
+  }
+  [[nodiscard]] Result<TarTotals> verify(std::string_view archive) const {
+    return verify_folder_tar(in_pieces(archive), options_);
   }
 
   /// The error's message, or "ok".
   std::string unpack(std::string_view archive) {
     shell("chmod -R u+rwx to; rm -rf to; mkdir to");
     const UniqueFd folder(::open((root_ + "/to").c_str(), O_RDONLY | O_CLOEXEC));
-    const auto source = [&]() -> Result<std::string_view> {
-      const std::string_view piece = archive.substr(0, 333);
-      archive.remove_prefix(piece.size());
-      return piece;
-    };
-    const Result<TarTotals> totals = read_folder_tar(source, folder.get(), options_);
+    const Result<TarTotals> totals = read_folder_tar(in_pieces(archive), folder.get(), options_);
     return totals ? "ok" : totals.error().message();
   }
   void expect_refusal(std::string_view archive, const std::string& why) {
@@ -65,7 +72,8 @@ class FolderTar : public testing::Test {
   }
 
   std::string root_ = testing::TempDir() + "folder-tar-XXXXXX", written_, warnings_;
-  TarOptions options_{.left_out = {{"skip", "it is reserved"}},
+  const TarManifest manifest_{"db", "db-1", "2fa037b", "2027-01-09T11:30:00.000Z"};
+  TarOptions options_{.left_out = {{"skip", "it is reserved"}, {".p2p-restore", ""}},
                       .warn = [this](const std::string& text) { warnings_ += text + '\n'; }};
 };
 
@@ -80,6 +88,7 @@ TEST_F(FolderTar, gnu_tar_and_we_read_what_we_write) {
   ASSERT_TRUE(archive) << archive.error().message();
   std::ofstream(root_ + "/a.tar") << *archive;
   shell("tar -xpf a.tar -C to 2>said; test ! -s said");
+  shell("head -c -2048 a.tar | sha256sum | cut -c1-64 | cmp - to/.p2p-restore/sha256; rm -r to/.p2p-restore");
   expect_equal_folders();
   EXPECT_EQ(unpack(*archive), "ok");
   expect_equal_folders();
@@ -101,12 +110,68 @@ TEST_F(FolderTar, an_archive_that_is_cut_off_or_damaged_is_refused) {
   const std::string archive = pack().value();
   for (std::size_t size = 0; size < archive.size(); size += 256)
     expect_refusal(archive.substr(0, size), "incomplete or damaged");
-  expect_refusal(std::string(archive).replace(1024, 1024, 1024, '\0') + archive, "more data follows");
+  expect_refusal(std::string(archive).replace(2560, 1024, 1024, '\0') + archive, "more data follows");
   shell("tar -czf a.tar -C from .");
   std::string compressed = file("a.tar");
   expect_refusal(compressed.substr(0, compressed.size() - 1), "gzip");
   compressed[compressed.size() - 6] ^= 1;
   expect_refusal(compressed, "incorrect data check");
+}
+
+TEST_F(FolderTar, verifying_gives_the_manifest_and_the_totals) {
+  shell("cd from; mkdir a; seq 90000 >a/large; ln a/large hard; ln -s a soft");
+  const TarTotals totals = verify(pack().value()).value();
+  EXPECT_EQ(totals.manifest, manifest_);
+  EXPECT_EQ(totals.entries, 4U);
+  EXPECT_EQ(totals.bytes, file("from/hard").size());
+}
+
+TEST_F(FolderTar, no_changed_byte_before_the_checksum_goes_unnoticed) {
+  shell("echo 1 >from/a; ln -s a from/b");
+  const std::string archive = pack().value();
+  for (std::size_t at = 0; at < archive.size() - 2048; ++at) {
+    std::string damaged = archive;
+    damaged[at] ^= 1;
+    EXPECT_FALSE(verify(damaged)) << at;
+  }
+  expect_refusal(std::string(archive).replace(2048, 1, "2"), "do not match its checksum");
+}
+
+TEST_F(FolderTar, no_part_of_an_archive_passes_for_one_without_a_manifest) {
+  shell("echo 1 >from/a; echo 2 >from/b");
+  const std::string archive = pack().value(), end(1024, '\0');
+  options_.admit = [](const std::optional<TarManifest>& manifest) {
+    EXPECT_TRUE(manifest);
+    return Result<void>();
+  };
+  const std::size_t whole = archive.size() - end.size();
+  for (std::size_t from = 0; from < whole; from += 512)
+    for (std::size_t to = from + 512; to <= whole; to += 512) {
+      EXPECT_EQ(verify(archive.substr(from, to - from) + end).has_value(), to - from == whole)
+          << from << ' ' << to;
+      // Nothing but zeros is an archive without files.
+      if (to - from < whole) {
+        EXPECT_FALSE(verify(std::string(archive).erase(from, to - from))) << from << ' ' << to;
+      }
+    }
+}
+
+TEST_F(FolderTar, an_archive_may_be_packed_again_without_its_manifest_but_not_extended) {
+  shell("echo 1 >from/a");
+  std::ofstream(root_ + "/a.tar") << pack().value();
+  shell("tar -xf a.tar -C to; echo 2 >to/a; tar -cf again.tar -C to .; tar -rf a.tar -C to a");
+  EXPECT_EQ(verify(file("again.tar")).value().manifest, std::nullopt);
+  expect_refusal(file("a.tar"), "entries have been added");
+}
+
+TEST_F(FolderTar, nothing_is_unpacked_from_an_archive_that_is_not_admitted) {
+  shell("echo 1 >from/a; tar -cf a.tar -C from a");
+  options_.admit = [](const std::optional<TarManifest>& manifest) -> Result<void> {
+    return fail(Errc::conflict, manifest ? manifest->service : "none");
+  };
+  EXPECT_EQ(unpack(pack().value()), "db");
+  EXPECT_EQ(unpack(file("a.tar")), "none");
+  EXPECT_TRUE(fs::is_empty(root_ + "/to"));
 }
 
 TEST_F(FolderTar, an_archive_that_fails_has_no_end) {

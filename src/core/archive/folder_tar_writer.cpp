@@ -14,14 +14,16 @@
 #include "archive/libarchive.hpp"
 #include "base/files/file_io.hpp"
 #include "base/files/unique_fd.hpp"
+#include "base/json/json.hpp"
 #include "base/text/cut_text.hpp"
 #include "base/text/percent_encoding.hpp"
 #include "base/text/utf8.hpp"
+#include "base/time/calendar_time.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr int tar_piece_bytes = 256 * 1024;
+constexpr std::size_t tar_piece_bytes = std::size_t{256} * 1024;
 
 bool is_unchanged_file(const struct stat& before, const struct stat& after) {
   return before.st_size == after.st_size && before.st_ctim.tv_sec == after.st_ctim.tv_sec &&
@@ -39,15 +41,18 @@ class FolderTarWriter {
     libarchive.write_free(archive_);
   }
 
-  Result<TarTotals> write(int folder) {
-    // Unlike pax, this format stores names as bytes, whatever the locale.
+  Result<TarTotals> write(int folder, const TarManifest& manifest) {
+    // Unlike pax, this format stores names as bytes, whatever the locale. libarchive must not buffer, because the checksum
+    // covers all bytes before its own entry.
     if (archive_ == nullptr || libarchive.write_set_format_gnutar(archive_) != ARCHIVE_OK ||
-        libarchive.write_set_bytes_per_block(archive_, tar_piece_bytes) != ARCHIVE_OK ||
-        libarchive.write_set_bytes_in_last_block(archive_, 1) != ARCHIVE_OK ||
+        libarchive.write_set_bytes_per_block(archive_, 0) != ARCHIVE_OK ||
         libarchive.write_open(archive_, this, nullptr, &pass_on, nullptr) != ARCHIVE_OK)
       return failure();
+    if (auto begun = add_manifest(folder, manifest); !begun) return fail(begun.error());
     if (auto added = add_contents(folder, "", 1); !added) return fail(added.error());
-    if (libarchive.write_close(archive_) != ARCHIVE_OK) return failure();
+    if (auto sealed = add_checksum(); !sealed) return fail(sealed.error());
+    if (libarchive.write_close(archive_) != ARCHIVE_OK || !send_unsent()) return failure();
+    totals_.manifest = manifest;
     return totals_;
   }
 
@@ -55,9 +60,46 @@ class FolderTarWriter {
   static la_ssize_t pass_on(archive* /*from*/, void* self, const void* bytes, std::size_t size) {
     FolderTarWriter& writer = *static_cast<FolderTarWriter*>(self);
     if (writer.sink_error_) return -1;
-    if (auto taken = writer.sink_({static_cast<const char*>(bytes), size}); !taken)
-      writer.sink_error_ = taken.error();
-    return writer.sink_error_ ? -1 : static_cast<la_ssize_t>(size);
+    for (std::string_view rest(static_cast<const char*>(bytes), size); !rest.empty();) {
+      const std::string_view part = rest.substr(0, tar_piece_bytes - writer.unsent_.size());
+      writer.unsent_ += part;
+      rest.remove_prefix(part.size());
+      if (writer.unsent_.size() == tar_piece_bytes && !writer.send_unsent()) return -1;
+    }
+    return static_cast<la_ssize_t>(size);
+  }
+
+  [[nodiscard]] bool send_unsent() {
+    if (unsent_.empty()) return true;
+    if (sum_) sum_->add(unsent_);
+    if (auto taken = sink_(unsent_); !taken) sink_error_ = taken.error();
+    unsent_.clear();
+    return !sink_error_;
+  }
+
+  /// The notes belong to the folder's owner, who could otherwise not restore after root has unpacked them there with tar.
+  Result<void> add_manifest(int folder, const TarManifest& manifest) {
+    if (::fstat(folder, &note_facts_) != 0) return system_failure(".", "stat");
+    note_facts_.st_mode = S_IFDIR | S_IRWXU;
+    note_facts_.st_mtim.tv_sec =
+        std::chrono::system_clock::to_time_t(read_rfc3339(manifest.time).value_or(WallTime()));
+    if (auto added = write_header(tar_notes_folder, note_facts_); !added) return added;
+    return add_note(tar_manifest_path, json::dump(manifest.to_value()) + '\n');
+  }
+
+  Result<void> add_checksum() {
+    if (libarchive.write_finish_entry(archive_) != ARCHIVE_OK) return failure();
+    const std::string text = hex(as_text(sum_->add(unsent_).finish())) + '\n';
+    sum_.reset();
+    return add_note(tar_checksum_path, text);
+  }
+
+  Result<void> add_note(const std::string& path, std::string_view text) {
+    note_facts_.st_mode = S_IFREG | S_IRUSR | S_IWUSR;
+    note_facts_.st_size = static_cast<off_t>(text.size());
+    if (auto added = write_header(path, note_facts_); !added) return added;
+    if (libarchive.write_data(archive_, text.data(), text.size()) != note_facts_.st_size) return failure();
+    return {};
   }
 
   [[nodiscard]] std::unexpected<Error> failure() const {
@@ -151,6 +193,11 @@ class FolderTarWriter {
 
   /// `link`: the target of a symbolic link, or the earlier name of a file.
   Result<void> add_header(const std::string& path, const struct stat& facts, const std::string& link = {}) {
+    ++totals_.entries;
+    return write_header(path, facts, link);
+  }
+
+  Result<void> write_header(const std::string& path, const struct stat& facts, const std::string& link = {}) {
     const std::unique_ptr<archive_entry, void (*)(archive_entry*)> entry(libarchive.entry_new(),
                                                                          libarchive.entry_free);
     if (!entry) return failure();
@@ -159,6 +206,7 @@ class FolderTarWriter {
     libarchive.entry_set_perm(entry.get(), facts.st_mode & ALLPERMS);
     libarchive.entry_set_uid(entry.get(), facts.st_uid);
     libarchive.entry_set_gid(entry.get(), facts.st_gid);
+    libarchive.entry_set_gname(entry.get(), tar_group_mark);
     // libarchive writes the time as 11 octal digits.
     if (facts.st_mtim.tv_sec < 0 || facts.st_mtim.tv_sec >= std::int64_t{1} << 33)
       (void)warn(path, "its time is not between 1970 and 2242, so the nearest one in that range is saved");
@@ -169,7 +217,6 @@ class FolderTarWriter {
     else if (!link.empty())
       libarchive.entry_set_hardlink(entry.get(), link.c_str());
     if (libarchive.write_header(archive_, entry.get()) != ARCHIVE_OK) return failure();
-    ++totals_.entries;
     return {};
   }
 
@@ -182,15 +229,20 @@ class FolderTarWriter {
   const TarOptions& options_;
   archive* const archive_ = libarchive.write_new();
   std::optional<Error> sink_error_;
+  std::string unsent_;
+  std::unique_ptr<Sha256> sum_ =
+      std::make_unique<Sha256>();  // of what has been sent; null after the checksum
+  struct stat note_facts_{};
   std::map<std::pair<dev_t, ino_t>, FirstName> first_names_;  // of files with several names
   TarTotals totals_;
 };
 
 }  // namespace
 
-Result<TarTotals> write_folder_tar(int folder, const TarSink& sink, const TarOptions& options) {
+Result<TarTotals> write_folder_tar(int folder, const TarManifest& manifest, const TarSink& sink,
+                                   const TarOptions& options) {
   if (auto loaded = load_libarchive(); !loaded) return fail(loaded.error());
-  return FolderTarWriter(sink, options).write(folder);
+  return FolderTarWriter(sink, options).write(folder, manifest);
 }
 
 Result<std::vector<std::string>> names_in_folder(int folder, std::string_view path) {

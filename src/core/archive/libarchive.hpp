@@ -11,13 +11,13 @@
 
 // clang-format off
 #define P2P_LIBARCHIVE_FUNCTIONS(X) \
-  X(entry_filetype) X(entry_free) X(entry_hardlink) X(entry_mode) X(entry_mtime) X(entry_new) \
+  X(entry_filetype) X(entry_free) X(entry_gname) X(entry_hardlink) X(entry_mode) X(entry_mtime) X(entry_new) \
   X(entry_pathname) X(entry_perm) X(entry_set_filetype) X(entry_set_gid) X(entry_set_hardlink) X(entry_set_mtime) \
   X(entry_set_pathname) X(entry_set_perm) X(entry_set_size) X(entry_set_symlink) X(entry_set_uid) \
-  X(entry_set_uname) X(entry_size) X(entry_symlink) X(error_string) \
+  X(entry_set_gname) X(entry_set_uname) X(entry_size) X(entry_symlink) X(error_string) \
   X(read_data_block) X(read_free) X(read_header_position) X(read_new) X(read_next_header) X(read_open) \
   X(read_support_format_tar) X(write_add_filter_gzip) X(write_close) X(write_data) \
-  X(write_free) X(write_header) X(write_new) X(write_open) X(write_set_bytes_in_last_block) \
+  X(write_finish_entry) X(write_free) X(write_header) X(write_new) X(write_open) X(write_set_bytes_in_last_block) \
   X(write_set_bytes_per_block) X(write_set_format_gnutar)
 // clang-format on
 

@@ -7,6 +7,7 @@
 
 #include "archive/folder_tar.hpp"
 #include "base/files/file_io.hpp"
+#include "data_archive/archive_risks.hpp"
 #include "data_archive/data_writers.hpp"
 #include "data_archive/restore_folder.hpp"
 #include "launcher/data_folder.hpp"
@@ -20,6 +21,8 @@ constexpr std::chrono::minutes longest_stall_while_stopped{1}, longest_stall{10}
 constexpr std::chrono::seconds longest_drain{10};
 /// The client gets the number of the others.
 constexpr std::size_t max_archive_warnings = 1000;
+
+static_assert(std::string_view(tar_notes_folder).starts_with(launcher::restore_folder_name));
 
 std::string data_path_of(const TaskContext& task) {
   constexpr std::string_view prefix = "DATA_DIR=";
@@ -49,12 +52,20 @@ std::uint64_t estimate_data_size(const std::string& path) {
   return total;
 }
 
+Value done_message(const TarTotals& totals) {
+  return Value{{"op", "done"},
+               {"entries", totals.entries},
+               {"bytes", totals.bytes},
+               {"archive", totals.manifest ? totals.manifest->to_value() : Value()}};
+}
+
 /// What backups and restores have in common: their two connections, their warnings and their end.
 class ArchiveSession {
  public:
   explicit ArchiveSession(TaskContext& task)
       : client(task.channel),
         service(service_of(task)),
+        accepted_(Acceptance::read(task.params["accept"]).value_or(Acceptance())),
         node_(task.descriptors.empty() ? UniqueFd() : std::move(task.descriptors[0])) {
     client.set_timeout(longest_stall);
   }
@@ -68,7 +79,11 @@ class ArchiveSession {
     return {.left_out = {{launcher::restore_folder_name,
                           is_backup ? "" : "it is for the data that a restore sets aside"},
                          {launcher::lost_and_found_name, "it belongs to the file system"}},
-            .warn = [this](const std::string& text) { warn(text); }};
+            .warn = [this](const std::string& text) { warn(text); },
+            .admit =
+                [this](const std::optional<TarManifest>& manifest) {
+                  return accepted_.check(archive_risks(service, manifest));
+                }};
   }
 
   /// They are sent at the end, because a client that is sending may not be reading.
@@ -107,19 +122,19 @@ class ArchiveSession {
   }
 
   [[nodiscard]] std::string way_back(const std::string& path) const {
-    return fmt::format("run `tar c -C {} . | p2p_admin service restore {} -` as root on the copy's machine",
-                       path, service);
+    return fmt::format(
+        "run `tar c -C {0} . | p2p_admin service restore {1} - --accept data:{1}` as root on the copy's "
+        "machine",
+        path, service);
   }
 
   /// Returns the task's exit status. `success` and `failure` say what has become of the data.
   int report(const Result<TarTotals>& totals, const Result<Value>& copy, std::string_view success,
              std::string_view failure, const std::string& former = {}) {
     if (totals && copy)
-      return send_last(Value{{"op", "done"},
-                             {"entries", totals->entries},
-                             {"bytes", totals->bytes},
-                             {"state", (*copy)["state"]},
-                             {"former", former.empty() ? Value() : Value(former)}});
+      return send_last(done_message(*totals)
+                           .set("state", (*copy)["state"])
+                           .set("former", former.empty() ? Value() : Value(former)));
     const Error& cause = totals ? copy.error() : totals.error();
     std::string text = totals ? std::string(success) : fmt::format("{}: {}", failure, cause.message());
     if (!former.empty())
@@ -146,12 +161,15 @@ class ArchiveSession {
   }
 
  private:
+  const Acceptance accepted_;
   Channel node_;
   std::vector<std::string> warnings_;
   std::size_t warning_count_ = 0;
 };
 
-Result<TarTotals> send_data_folder(ArchiveSession& session, const std::string& path, bool is_live) {
+Result<TarTotals> send_data_folder(ArchiveSession& session, const TaskContext& task) {
+  const std::string path = data_path_of(task);
+  const bool is_live = task.params["live"] == Value(true);
   const UniqueFd folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!folder) return system_failure(path, "open");
   // After the loss of a disk, an empty archive would take the place of the last good one.
@@ -173,7 +191,13 @@ Result<TarTotals> send_data_folder(ArchiveSession& session, const std::string& p
                     ? "the client has read nothing for ten minutes"
                     : "the client has read nothing for one minute; write to a faster file, or use --live");
   };
-  Result<TarTotals> totals = write_folder_tar(folder.get(), send, session.tar_options(/*is_backup=*/true));
+  const TarManifest manifest{.service = session.service,
+                             .node = string_or_empty(task.params["node"]),
+                             .version = string_or_empty(task.params["version"]),
+                             .time = rfc3339(task.clock.wall()),
+                             .is_live = is_live};
+  Result<TarTotals> totals =
+      write_folder_tar(folder.get(), manifest, send, session.tar_options(/*is_backup=*/true));
   if (!totals) return totals;
   if (totals->entries == 0) return no_data();
   if (const DataStamp after = is_live ? DataStamp() : stamp_of_data(path); after.digest != before.digest)
@@ -194,10 +218,8 @@ Result<void> await_archive_receipt(Channel& client) {
                   (frame ? std::string("expected `end`") : frame.error().message()));
 }
 
-Result<TarTotals> receive_data_folder(ArchiveSession& session, RestoreFolder& folder) {
-  if (auto noted = session.ask_node(Value{{"op", "receive"}}); !noted) return fail(noted.error());
-  const Result<UniqueFd> incoming = folder.begin();
-  if (!incoming) return fail(incoming.error());
+/// Without a folder, the archive is only verified.
+Result<TarTotals> receive_archive(ArchiveSession& session, std::optional<int> folder) {
   if (auto told = session.client.send(Value{{"op", "begin"}}); !told) return fail(told.error());
   const auto receive = [&]() -> Result<std::string_view> {
     for (;;) {
@@ -208,10 +230,21 @@ Result<TarTotals> receive_data_folder(ArchiveSession& session, RestoreFolder& fo
       if (!frame->body.empty()) return frame->body;
     }
   };
+  const TarOptions options = session.tar_options(/*is_backup=*/false);
   Result<TarTotals> totals =
-      read_folder_tar(receive, incoming->get(), session.tar_options(/*is_backup=*/false));
+      folder ? read_folder_tar(receive, *folder, options) : verify_folder_tar(receive, options);
+  if (totals && totals->entries == 0)
+    return fail(Errc::invalid_params, "the archive has no files; use another backup");
+  return totals;
+}
+
+Result<TarTotals> receive_data_folder(ArchiveSession& session, RestoreFolder& folder) {
+  if (auto noted = session.ask_node(Value{{"op", "receive"}}); !noted) return fail(noted.error());
+  if (auto discarded = folder.discard_outdated(); !discarded) session.warn(discarded.error().message());
+  const Result<UniqueFd> incoming = folder.begin();
+  if (!incoming) return fail(incoming.error());
+  Result<TarTotals> totals = receive_archive(session, incoming->get());
   if (!totals) return totals;
-  if (totals->entries == 0) return fail(Errc::invalid_params, "the archive has no files; use another backup");
   if (auto synced = folder.sync_incoming(); !synced) return fail(synced.error());
   return totals;
 }
@@ -224,23 +257,14 @@ bool review_restore(ArchiveSession& session, const RestoreFolder& folder,
         "the data from before an earlier restore stays in {}, because the copy is not known to have worked "
         "with what replaced it; to go back to it, {}",
         settled.kept, session.way_back(settled.kept)));
-  for (const std::string& path : {settled.kept, settled.former}) {
-    if (!folder.is_unlike_archive(path)) continue;
-    session.warn(fmt::format(
-        "the archive has no top-level name in common with the former data, so {} may not find its files; "
-        "check that it is this service's, and was made with `tar -C DIR .`; to go back, {}",
-        session.service, session.way_back(path)));
-    return false;
-  }
-  return true;
+  return !folder.is_unlike_archive(settled.kept) && !folder.is_unlike_archive(settled.former);
 }
 
 }  // namespace
 
 int serve_backup(TaskContext& task) {
   ArchiveSession session(task);
-  Result<TarTotals> totals =
-      send_data_folder(session, data_path_of(task), task.params["live"] == Value(true));
+  Result<TarTotals> totals = send_data_folder(session, task);
   const Result<Value> copy = session.finish(totals);
   if (totals) {
     Value receipt{{"op", "receipt"}};
@@ -286,17 +310,27 @@ int serve_restore(TaskContext& task) {
     outcome = *settled;
   }
   const bool is_plausible = totals && review_restore(session, *folder, outcome);
-  const auto tidy = [&] {
-    if (folder->is_interrupted()) return;
+  if (!totals && !folder->is_interrupted())  // the copy may need the room
     if (auto tidied = folder->tidy(); !tidied) session.warn(tidied.error().message());
-  };
-  if (!totals) tidy();  // the copy may need the room
   const Result<Value> copy = session.finish(totals);
   if (is_plausible && copy && (*copy)["state"] == Value("running"))
     if (auto noted = folder->note_proven(); !noted) session.warn(noted.error().message());
-  if (totals) tidy();
   const int status = session.report(totals, copy, success, failure, outcome.former);
-  if (!totals) session.drain_client(task.clock);
+  // Deleting what earlier restores have set aside can take much longer than this restore, so the client does not wait. The
+  // next restore tries again, and reports a failure.
+  if (totals)
+    (void)folder->tidy();
+  else
+    session.drain_client(task.clock);
+  return status;
+}
+
+int serve_archive_verification(TaskContext& task) {
+  ArchiveSession session(task);
+  const Result<TarTotals> totals = receive_archive(session, std::nullopt);
+  if (totals) return session.send_last(done_message(*totals));
+  const int status = session.send_last(fail(totals.error()));
+  session.drain_client(task.clock);
   return status;
 }
 

@@ -8,6 +8,8 @@ namespace p2p {
 
 int serve_backup(TaskContext& task);
 int serve_restore(TaskContext& task);
+/// The dry run of a restore. It runs under the node's account.
+int serve_archive_verification(TaskContext& task);
 /// Settles an interrupted restore, and sends {"completed": BOOLEAN} or an error.
 int serve_restore_recovery(TaskContext& task);
 

@@ -4,10 +4,12 @@
 
 #include "channel/channel_host.hpp"
 #include "channel/sockets.hpp"
+#include "data_archive/archive_risks.hpp"
 #include "data_archive/data_plan_route.hpp"
 #include "data_archive/data_transfer.hpp"
 #include "data_archive/set_aside_watch.hpp"
 #include "feature/placements.hpp"
+#include "hosting/accounts/inherited_versions.hpp"
 #include "hosting/services_folder.hpp"
 #include "model/method_path.hpp"
 #include "model/rights.hpp"
@@ -19,19 +21,33 @@ namespace {
 constexpr std::chrono::seconds longest_wait_for_transfer{5};
 constexpr std::chrono::milliseconds transfer_check_interval{100};
 
-Result<DataOperation> read_operation(const ChannelRequest& request, bool is_restore) {
+struct TransferRequest {
+  std::string service;
+  DataOperation operation = DataOperation::backup;
+  Acceptance accepted{};
+  bool is_dry_run = false;
+};
+
+Result<TransferRequest> read_transfer_request(const ChannelRequest& request, bool is_restore) {
   if (!request.user.empty())
     return fail(Errc::invalid_params, "as: the service's own account is always used; leave it out");
+  const std::string flag = is_restore ? "dry_run" : "live";
   for (const auto& [name, value] : request.params.as_object())
-    if (name != "service" && (is_restore || name != "live" || value.kind() != Value::Kind::boolean))
+    if (name != "service" && name != "accept" && (name != flag || value.kind() != Value::Kind::boolean))
       return fail(Errc::invalid_params,
-                  "params: expected only `service` and, for a backup, the boolean `live`");
-  if (const Value& service = request.params["service"];
-      !service.is_string() || !is_service_name(service.as_string()) || service == Value("system"))
+                  "params: expected only `service`, `accept` and the boolean `" + flag + '`');
+  const Value& service = request.params["service"];
+  if (!service.is_string() || !is_service_name(service.as_string()) || service == Value("system"))
     return fail(Errc::invalid_params,
                 "service: expected the name of a service with a data folder, such as db");
-  if (is_restore) return DataOperation::restore;
-  return request.params["live"] == Value(true) ? DataOperation::live_backup : DataOperation::backup;
+  const Result<Acceptance> accepted = Acceptance::read(request.params["accept"]);
+  if (!accepted) return fail(accepted.error());
+  const DataOperation backup =
+      request.params["live"] == Value(true) ? DataOperation::live_backup : DataOperation::backup;
+  return TransferRequest{.service = service.as_string(),
+                         .operation = is_restore ? DataOperation::restore : backup,
+                         .accepted = *accepted,
+                         .is_dry_run = request.params["dry_run"] == Value(true)};
 }
 
 class DataArchiveFeature final : public Feature {
@@ -40,6 +56,7 @@ class DataArchiveFeature final : public Feature {
     for (const bool is_restore : {false, true})
       node.channels.add({.name = is_restore ? "restore" : "backup",
                          .open = std::bind_front(&DataArchiveFeature::open, this, is_restore),
+                         .prepare = std::bind_front(&DataArchiveFeature::prepare, this, is_restore),
                          .admit = std::bind_front(&DataArchiveFeature::admit_owner, this),
                          .protocol_level = data_archive_level});
     add_data_plan_route(node);
@@ -69,6 +86,20 @@ class DataArchiveFeature final : public Feature {
         {request.node});
   }
 
+  /// The risks are judged here too, because a relayed refusal loses their list, and release 1.5.0 knows none.
+  [[nodiscard]] Result<void> prepare(bool is_restore, ChannelRequest& request) const {
+    const Result<TransferRequest> asked = read_transfer_request(request, is_restore);
+    if (!asked) return fail(asked.error());
+    if (lacks_manifests(node_, request.node)) {
+      if (asked->is_dry_run)
+        return fail(Errc::conflict,
+                    request.node + " runs an earlier release, which cannot verify an archive; upgrade it");
+      request.params = Value{{"service", asked->service}};  // it would refuse `accept`
+      if (asked->operation == DataOperation::live_backup) request.params.set("live", true);
+    }
+    return asked->accepted.check(transfer_risks(node_, is_restore, asked->service, request.node));
+  }
+
   /// A service that is deployed elsewhere may have left data here, or may be about to move here.
   [[nodiscard]] Result<std::string> folder_of(const std::string& service) const {
     if (!node_.services_folder.first_scan_done()) return fail(not_scanned(service));
@@ -85,10 +116,13 @@ class DataArchiveFeature final : public Feature {
   }
 
   void open_by(Instant deadline, bool is_restore, const ChannelRequest& request, SocketDone done) {
-    const Result<DataOperation> operation = read_operation(request, is_restore);
-    if (!operation) return done(fail(operation.error()));
-    const Result<std::string> folder = folder_of(request.params["service"].as_string());
+    const Result<TransferRequest> asked = read_transfer_request(request, is_restore);
+    if (!asked) return done(fail(asked.error()));
+    const Result<std::string> folder = folder_of(asked->service);
     if (!folder) return done(fail(folder.error()));
+    if (auto allowed = asked->accepted.check(transfer_risks(node_, is_restore, *folder, request.node));
+        !allowed)
+      return done(fail(allowed.error()));
     if (node_.is_stopping) return done(fail(Errc::unavailable, "the node is stopping"));
     if (transfers_.contains(*folder) || restores_.is_unfinished(*folder)) {
       if (node_.clock.now() >= deadline)
@@ -104,17 +138,24 @@ class DataArchiveFeature final : public Feature {
       return;
     }
     // The transfer waits for a rollout, since this node may not have heard yet that it has ended.
-    if (*operation != DataOperation::live_backup && !node_.placements->is_rolling(*folder))
+    if (asked->operation != DataOperation::live_backup && !node_.placements->is_rolling(*folder))
       if (auto possible = check_may_stop(node_, *folder); !possible) return done(fail(possible.error()));
+    Value params{{"service", *folder},
+                 {"node", request.node},
+                 {"live", asked->operation == DataOperation::live_backup},
+                 {"accept", asked->accepted.to_value()}};
+    // It writes nothing, and a task of the service would create its account and its data folder.
+    if (asked->is_dry_run)
+      return node_.channels.start_task({.kind = "verify_archive", .params = params}, std::move(done));
+    if (!is_restore) params.set("version", installed_version(node_.config.services_dir, *folder));
     auto ends = socket_pair();
     if (!ends) return done(fail(ends.error()));
     transfers_[*folder] = std::make_unique<DataTransfer>(
-        node_, loop_, restores_, DataTransfer::Order{*folder, *operation, request.id, request.caller},
+        node_, loop_, restores_, DataTransfer::Order{*folder, asked->operation, request.id, request.caller},
         std::move(ends->first), [this, name = *folder] { transfers_.erase(name); });
-    TaskRequest task{
-        .kind = is_restore ? "restore" : "backup",
-        .params = Value{{"service", *folder}, {"live", *operation == DataOperation::live_backup}},
-        .service = TaskService{.name = *folder, .needs_only_data = true}};
+    TaskRequest task{.kind = is_restore ? "restore" : "backup",
+                     .params = params,
+                     .service = TaskService{.name = *folder, .needs_only_data = true}};
     if (request.is_by_rule())
       task.service->owned_services =
           node_.peers.rights().owned_services(request.caller->subject, request.node);

@@ -21,7 +21,8 @@ constexpr std::array data_plan_fields{
     field<&DataPlan::reason>("reason", "Why it is not ready"),
     field<&DataPlan::remedy>("remedy", "What to do if it cannot become ready by itself; otherwise empty"),
     field<&DataPlan::steps>("steps", "What will happen, for people"),
-    field<&DataPlan::warnings>("warnings")};
+    field<&DataPlan::warnings>("warnings"),
+    field<&DataPlan::risks>("risks", "What the channel must accept; a restore may find more in the archive")};
 constinit const DocumentType DataPlan::document =
     document_type<DataPlan>(data_plan_fields, {.response_name = "DataPlan"});
 

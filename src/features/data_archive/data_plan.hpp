@@ -20,6 +20,7 @@ struct DataPlan {
   std::string state{}, reason{};
   std::string remedy{};  ///< if the copy cannot become ready by itself
   std::vector<std::string> steps{}, warnings{};
+  Risks risks{};
   static const DocumentType document;
 };
 

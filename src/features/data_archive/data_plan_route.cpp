@@ -1,5 +1,6 @@
 #include "data_archive/data_plan_route.hpp"
 
+#include "data_archive/archive_risks.hpp"
 #include "data_archive/data_plan.hpp"
 #include "feature/maintenance.hpp"
 #include "framework/service_registry.hpp"
@@ -32,7 +33,9 @@ Result<DataPlanRequest> read_plan_request(const DataArchiveContext& node, std::s
 Result<DataPlan> checked_plan(const DataArchiveContext& node, const Availability& now,
                               const DataPlanRequest& request) {
   Result<DataPlan> plan = plan_data_transfer(now, request);
-  if (!plan || plan->node == node.peers.self()) return plan;
+  if (!plan) return plan;
+  plan->risks = transfer_risks(node, request.operation == DataOperation::restore, plan->service, plan->node);
+  if (plan->node == node.peers.self()) return plan;
   const ClusterViewPtr machines = node.peers.machines();
   const ClusterMember* const machine = machines->find(plan->node);
   if (machine == nullptr) return fail(Errc::node_not_found, "no node " + plan->node.substr(0, 255));

@@ -56,6 +56,8 @@ class RestoreFolder {
   [[nodiscard]] Result<void> note_proven() const;
   /// Deletes what `settle` has left over. The service may be running.
   [[nodiscard]] Result<void> tidy() const;
+  /// Deletes the former data that an earlier `tidy` has failed to delete.
+  [[nodiscard]] Result<void> discard_outdated() const { return discard("outdated"); }
 
   /// For tests: runs before each rename, and makes it fail by returning false.
   std::function<bool()> before_rename{};

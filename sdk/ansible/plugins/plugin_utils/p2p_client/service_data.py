@@ -12,10 +12,10 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import BinaryIO
 
-from .calls import not_empty
+from .calls import Accept, accept_member, not_empty
 from .channel import Channel, open_channel
 from .documents import Document, malformed, member, optional
-from .errors import Conflict, NotFound, Timeout, Unavailable, Unreachable, outcome_unknown
+from .errors import Conflict, NotFound, Timeout, Unavailable, Unreachable, node_error, outcome_unknown
 from .exchange import path_of
 from .parsers import Frame
 from .results import warn
@@ -43,6 +43,7 @@ class DataTransfer:
     size: int = 0  # of the files
     state: str | None = None  # of the copy afterwards: running, stopped or absent; None in a dry run
     former: str | None = None  # where a restore has put the former data
+    archive: Document | None = None  # the manifest, if the archive has one: service, node, version, time and live
 
 
 async def _plan(session: Session, service: str, operation: str, node: str | None) -> Document:
@@ -71,7 +72,8 @@ def _take(frame: Frame, transfer: DataTransfer) -> DataTransfer | None:
     if message.get("op") != "done":
         return None
     return replace(transfer, entries=member(message, "entries", int), size=member(message, "bytes", int),
-                   state=member(message, "state", str), former=optional(message, "former", str))
+                   state=optional(message, "state", str), former=optional(message, "former", str),
+                   archive=optional(message, "archive", dict))
 
 
 async def _result(channel: Channel, transfer: DataTransfer) -> DataTransfer:
@@ -121,18 +123,34 @@ async def _receive_archive(channel: Channel) -> Frame:
         raise
 
 
+def _accept_backup_risks(plan: Document, file: File, accept: Accept) -> Document:
+    """The risks of a backup are those of replacing an earlier one, so a new file accepts them."""
+    risks = optional(plan, "risks", list) or []
+    accepted = accept_member(accept)
+    if isinstance(file, (str, os.PathLike)) and file != "-" and not os.path.exists(file):
+        for risk in risks:
+            warn(member(risk, "text", str))
+        return accept_member(accepted.get("accept", ()), (member(risk, "accept", str) for risk in risks))
+    names = {name for word in accepted.get("accept", ()) for name in word.split(",")}
+    if refused := [risk for risk in risks if names.isdisjoint((risk.get("kind"), risk.get("accept")))]:
+        raise node_error("conflict", refused[0].get("text"), {"reason": "risk", "risks": refused})
+    return accepted
+
+
 async def backup_service(session: Session, /, service: str, file: File, *, node: str | None = None, live: bool = False,
-                         dry_run: bool = False, on_progress: Progress | None = None) -> DataTransfer:
+                         accept: Accept = (), dry_run: bool = False, on_progress: Progress | None = None) -> DataTransfer:
     """Writes the service's data as a tar archive to a path, a binary stream, or "-" for standard output. The copy is stopped
-    meanwhile, unless `live` is set. `node` is an id. `on_progress` gets the number of bytes so far."""
-    transfer = _planned(await _plan(session, service, "live-backup" if live else "backup", node))
+    meanwhile, unless `live` is set. `node` is an id. `on_progress` gets the number of bytes so far. If the copy has started
+    without its data, anything but a new file needs `accept="data:SERVICE"`."""
+    plan = await _plan(session, service, "live-backup" if live else "backup", node)
+    transfer, accepted = _planned(plan), _accept_backup_risks(plan, file, accept)
     if isinstance(file, (str, os.PathLike)) and os.fspath(file).endswith(_COMPRESSED_ENDINGS):
         transfer.warnings.append(f"{os.fspath(file)}: the archive is a plain tar file, despite this name")
         warn(transfer.warnings[-1])
     if dry_run:
         return transfer
     file = sys.stdout.buffer if file == "-" else file
-    params = {"service": transfer.service, "live": live}
+    params = {"service": transfer.service, "live": live, **accepted}
     with _target(file) as (stream, complete), await open_channel(session, transfer.node, "backup", params, "") as channel:
         size = 0
         while (frame := await _receive_archive(channel)).type != "end":
@@ -185,24 +203,26 @@ async def _await_moved_copy(session: Session, transfer: DataTransfer) -> None:
 
 
 async def restore_service(session: Session, /, service: str, file: File, *, node: str | None = None, source: str | None = None,
-                          dry_run: bool = False, on_progress: Progress | None = None) -> DataTransfer:
+                          accept: Accept = (), dry_run: bool = False, on_progress: Progress | None = None) -> DataTransfer:
     """Replaces the service's data with a tar archive from a path, a binary stream, or "-" for standard input. If the node with
     the id `node` has no copy, a stateful copy moves there; `source` says from which node, if there are several. If this call is
-    interrupted before the move, `p2p_admin status` says so, and the call can be repeated."""
+    interrupted before the move, `p2p_admin status` says so, and the call can be repeated. Another service's archive, and one
+    without a manifest, need `accept="data:SERVICE"`. A dry run verifies the whole archive."""
     plan = await _plan(session, service, "restore", node)
     transfer = _planned(plan)
     move_path = path_of("deployments", transfer.service, "move")
     move = {"node": transfer.node, "after_restore": True, **({"from": source} if not_empty("source", source) else {})}
     if plan.get("needs_move"):
         transfer.warnings.extend(optional(await session.post(move_path, {**move, "dry_run": True}), "warnings", list) or [])
-    if dry_run:
-        return transfer
+    if dry_run and "risks" not in plan:
+        raise Conflict("the node runs an earlier release, which cannot verify an archive", "upgrade it")
+    params = {"service": transfer.service, **accept_member(accept), **({"dry_run": True} if dry_run else {})}
     file = sys.stdin.buffer if file == "-" else file
     with contextlib.ExitStack() as stack:
         stream = stack.enter_context(open(file, "rb")) if isinstance(file, (str, os.PathLike)) else file
-        channel = stack.enter_context(await open_channel(session, transfer.node, "restore", {"service": transfer.service}, ""))
+        channel = stack.enter_context(await open_channel(session, transfer.node, "restore", params, ""))
         result = await _upload(channel, stream, transfer, on_progress)
-    if not plan.get("needs_move"):
+    if dry_run or not plan.get("needs_move"):
         return result
     await session.post(move_path, move, is_idempotent=True)
     await _await_moved_copy(session, result)

@@ -40,6 +40,11 @@ Result<ArchiveTarget> ArchiveTarget::open(const std::string& path) {
   return target;
 }
 
+bool ArchiveTarget::is_new(const std::string& path) {
+  struct stat facts{};
+  return path != "-" && ::stat(path.c_str(), &facts) != 0 && errno == ENOENT;
+}
+
 Result<void> ArchiveTarget::write(std::string_view bytes, int interrupt) {
   if (staged_) return write_all(staged_->descriptor(), bytes, path_);
   return device_ ? write_all(device_.get(), bytes, path_) : write_stdout(bytes, interrupt);
@@ -92,7 +97,8 @@ Result<void> ArchiveStream::take(const ChannelFrame& frame) {
   if (op != "done") return {};
   if (!is_complete_) return fail(Errc::parse_error, "the node has reported success before the archive's end");
   done_ = Value{{"warnings", warnings_}};
-  for (const char* const name : {"entries", "bytes", "state", "former"}) done_->set(name, (*message)[name]);
+  for (const char* const name : {"entries", "bytes", "state", "former", "archive"})
+    done_->set(name, (*message)[name]);
   return {};
 }
 

@@ -17,6 +17,8 @@ class ArchiveTarget {
  public:
   /// "-" is standard output.
   [[nodiscard]] static Result<ArchiveTarget> open(const std::string& path);
+  /// Whether nothing has this name yet. What becomes of a stream is unknown, so it never counts as new.
+  [[nodiscard]] static bool is_new(const std::string& path);
 
   [[nodiscard]] Result<void> write(std::string_view bytes, int interrupt);
   [[nodiscard]] Result<void> complete();

@@ -10,6 +10,7 @@
 
 #include "base/files/file_io.hpp"
 #include "base/log/log_line.hpp"
+#include "cli/command_line/accepting.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/commands/services/archive_stream.hpp"
 #include "cli/connection/channel_watch.hpp"
@@ -69,16 +70,20 @@ void print_data_plan(const Invocation& args, CliContext& cli, const Value& plan)
   if (!is_machine_readable(cli.output) && !is_dry_run) cli.terminal.note(text);
   for (std::size_t i = 0; i < plan["warnings"].size(); ++i)
     cli.terminal.note("warning: " + cell_text(plan["warnings"][i]) + '\n');
-  if (!is_dry_run) return;
+}
+
+int end_data_dry_run(CliContext& cli, const Value& plan) {
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, plan);
   else
     cli.terminal.out("dry run: nothing was changed\n");
+  return 0;
 }
 
 struct ArchiveChannel {
   const char* kind;
   Value params;
+  Acceptance accepted;
   std::function<Result<Value>(ArchiveStream&)> use;
   /// What is known when the connection is lost before and after the end of the archive.
   const char *if_incomplete, *if_complete;
@@ -91,6 +96,7 @@ Result<Value> use_archive_channel(CliContext& cli, P2PClient& client, const Valu
   const Result<ChannelAccess> access = client.channel_access(node);
   if (!access) return fail(access.error());
   order.params.set("service", service);
+  if (!order.accepted.empty()) order.params.set("accept", order.accepted.to_value());
   ChannelWatch watch(cli.clock);
   Result<Value> done;
   const char* known = nullptr;
@@ -130,6 +136,18 @@ std::string archive_totals_text(const Value& done) {
                      text_of_bytes(static_cast<double>(bytes)));
 }
 
+/// "the archive's checksum is correct; it is of db 2fa037b on db-1, made at 2027-01-09T11:30:00.000Z"
+std::string archive_origin_text(const Value& done) {
+  constexpr std::size_t shown_version = 7;
+  const Value& archive = done["archive"];
+  if (!archive.is_object()) return "the contents of the archive were not verified";
+  const std::string version = string_or_empty(archive["version"]).substr(0, shown_version);
+  return escape_control(fmt::format("the checksum is correct; the archive is of {}{}{} on {}, made at {}{}",
+                                    cell_text(archive["service"]), version.empty() ? "" : " ", version,
+                                    cell_text(archive["node"]), string_or_empty(archive["time"]),
+                                    archive["live"] == Value(true) ? " with --live" : ""));
+}
+
 std::string copy_state_text(const Value& done) {
   if (done["state"] == Value("absent")) return "the machine has no copy of it";
   return done["state"] == Value("running") ? "it is running" : "it is not running, as before";
@@ -138,6 +156,26 @@ std::string copy_state_text(const Value& done) {
 bool has_compressed_name(std::string_view path) {
   constexpr std::array<std::string_view, 6> endings{".gz", ".tgz", ".bz2", ".xz", ".zst", ".zip"};
   return std::ranges::any_of(endings, [&](std::string_view ending) { return path.ends_with(ending); });
+}
+
+/// The risks of a backup are those of replacing an earlier one, so a new file accepts them.
+Result<Acceptance> accept_backup_risks(const Invocation& args, CliContext& cli, P2PClient& client,
+                                       const Value& plan) {
+  Risks risks;
+  for (std::size_t i = 0; i < plan["risks"].size(); ++i)
+    if (Result<Risk> risk = MemberCodec<Risk>::read(plan["risks"][i])) risks.push_back(*std::move(risk));
+  const bool is_new = ArchiveTarget::is_new(args.text("FILE"));
+  const auto check = [&](Acceptance accepted) -> Result<Value> {
+    if (is_new)
+      for (const Risk& risk : risks) {
+        cli.terminal.err("warning: " + escape_control(risk.text) + '\n');
+        accepted.add(risk.kind, risk.subject);
+      }
+    if (auto allowed = accepted.check(risks); !allowed) return fail(allowed.error());
+    return accepted.to_value();
+  };
+  const Result<Value> accepted = RiskConsent(args, cli, client).send(check);
+  return accepted ? Acceptance::read(*accepted) : fail(accepted.error());
 }
 
 Result<int> run_service_backup(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -152,14 +190,17 @@ Result<int> run_service_backup(const Invocation& args, CliContext& cli, NodeSess
                      ": the archive is a plain tar file, despite this name; to compress it, "
                      "use - as FILE and a pipe\n");
   print_data_plan(args, cli, *plan);
-  if (args.has("dry-run")) return 0;
+  const Result<Acceptance> accepted = accept_backup_risks(args, cli, session.client(), *plan);
+  if (!accepted) return fail(accepted.error());
+  if (args.has("dry-run")) return end_data_dry_run(cli, *plan);
   if (auto agreed = confirm(args, cli, session, "service backup " + args.text("SERVICE")); !agreed)
     return fail(agreed.error());
   Result<ArchiveTarget> target = ArchiveTarget::open(path);
   if (!target) return fail(target.error());
   const Result<Value> done = use_archive_channel(
       cli, session.client(), *plan,
-      {"backup", Value{{"live", is_live}}, [&](ArchiveStream& stream) { return stream.download(*target); },
+      {"backup", Value{{"live", is_live}}, *accepted,
+       [&](ArchiveStream& stream) { return stream.download(*target); },
        "no backup was made, and the node starts the copy again by itself; note that it ends a backup whose "
        "client reads "
        "nothing for one minute, or for ten with --live",
@@ -222,9 +263,42 @@ Result<void> move_restored_copy(const Invocation& args, CliContext& cli, P2PClie
               ready.error().detail());
 }
 
+/// The node names the risks when it has seen the beginning of the archive, so a question needs a file that can be read again.
+Result<Value> upload_archive(const Invocation& args, CliContext& cli, P2PClient& client, const Value& plan,
+                             int file) {
+  const std::string path = args.text("FILE");
+  const bool is_dry_run = args.has("dry-run");
+  const off_t start = ::lseek(file, 0, SEEK_CUR);
+  const auto upload = [&](const Acceptance& accepted) -> Result<Value> {
+    if (start >= 0 && ::lseek(file, start, SEEK_SET) < 0) return system_failure(path, "seek");
+    return use_archive_channel(
+        cli, client, plan,
+        {"restore", is_dry_run ? Value{{"dry_run", true}} : Value::object(), accepted,
+         [&](ArchiveStream& stream) { return stream.upload(file, path); }, "nothing was replaced",
+         is_dry_run
+             ? "nothing was replaced"
+             : "the data may have been replaced; see the record service.restore in `p2p_admin audit`"});
+  };
+  if (start >= 0) return RiskConsent(args, cli, client).send(upload);
+  const Result<Acceptance> accepted = acceptance_of(args);
+  return accepted ? upload(*accepted) : fail(accepted.error());
+}
+
+Result<int> verify_archive(const Invocation& args, CliContext& cli, P2PClient& client, Value plan, int file) {
+  if (plan["risks"].is_null())
+    return fail(Errc::conflict,
+                client.address() + " runs an earlier release, which cannot verify an archive; upgrade it");
+  const Result<Value> done = upload_archive(args, cli, client, plan, file);
+  if (!done) return fail(done.error());
+  for (const char* const name : {"entries", "bytes", "archive"}) plan.set(name, (*done)[name]);
+  if (!is_machine_readable(cli.output))
+    cli.terminal.out(fmt::format("{}; {}\n", archive_totals_text(*done), archive_origin_text(*done)));
+  return end_data_dry_run(cli, plan);
+}
+
 Result<int> run_service_restore(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string path = args.text("FILE");
-  if (path == "-" && cli.terminal.info().in_is_terminal && !args.has("dry-run"))
+  if (path == "-" && cli.terminal.info().in_is_terminal)
     return fail(Errc::invalid_params, "FILE: standard input is a terminal; redirect it, or name a file");
   const UniqueFd file(path == "-" ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                                   : ::open(path.c_str(), O_RDONLY | O_NOCTTY | O_CLOEXEC));
@@ -232,14 +306,10 @@ Result<int> run_service_restore(const Invocation& args, CliContext& cli, NodeSes
   const Result<Value> plan = plan_transfer(session.client(), args, "restore");
   if (!plan) return fail(plan.error());
   print_data_plan(args, cli, *plan);
-  if (args.has("dry-run")) return 0;
+  if (args.has("dry-run")) return verify_archive(args, cli, session.client(), *plan, file.get());
   if (auto agreed = confirm(args, cli, session, "service restore " + args.text("SERVICE")); !agreed)
     return fail(agreed.error());
-  Result<Value> done = use_archive_channel(
-      cli, session.client(), *plan,
-      {"restore", Value::object(), [&](ArchiveStream& stream) { return stream.upload(file.get(), path); },
-       "nothing was replaced",
-       "the data may have been replaced; see the record service.restore in `p2p_admin audit`"});
+  Result<Value> done = upload_archive(args, cli, session.client(), *plan, file.get());
   if (!done) return fail(done.error());
   if ((*plan)["needs_move"] == Value(true)) {
     if (auto moved = move_restored_copy(args, cli, session.client(), *plan); !moved)
@@ -253,6 +323,7 @@ Result<int> run_service_restore(const Invocation& args, CliContext& cli, NodeSes
   cli.terminal.out(fmt::format("ok: restored {} on {} ({}); {}\n", cell_text((*done)["service"]),
                                cell_text((*done)["node_id"]), archive_totals_text(*done),
                                copy_state_text(*done)));
+  cli.terminal.out(archive_origin_text(*done) + '\n');
   if (const Value& former = (*done)["former"]; former.is_string())
     cli.terminal.out("its former data is in " + cell_text(former) + '\n');
   return 0;
@@ -262,7 +333,6 @@ constexpr Argument archived_service{.name = "SERVICE",
                                     .purpose = "the name of the service",
                                     .required = true,
                                     .value_kind = ValueKind::service};
-constexpr Option data_plan_option{.names = "--dry-run", .purpose = "show the plan, and change nothing"};
 
 }  // namespace
 
@@ -279,12 +349,15 @@ Command service_backup_command() {
       .options = {one_node_option("the machine whose data is saved, if several have a copy"),
                   {.names = "--live",
                    .purpose = "do not stop the copy; files that change meanwhile are reported"},
-                  data_plan_option},
+                  accept_option,
+                  {.names = "--dry-run", .purpose = "show the plan, and change nothing"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin service backup db db.tar", "p2p_admin service backup uploads files.tar --live"},
       .description =
           "The copy is stopped meanwhile. Its node starts it again, even if this command is interrupted. "
-          "An existing FILE is replaced only by a complete archive. Requires the admin role."};
+          "An existing FILE is replaced only by a complete archive. While `status` reports that the copy has "
+          "started without its data, only a new FILE is written without --accept data. Requires the admin "
+          "role."};
 }
 
 Command service_restore_command() {
@@ -302,12 +375,16 @@ Command service_restore_command() {
                    .value = "NODE",
                    .purpose = "the id of the node whose copy moves, if there are several",
                    .value_kind = ValueKind::node},
-                  data_plan_option},
+                  accept_option,
+                  {.names = "--dry-run",
+                   .purpose = "show the plan and verify the whole archive, but change nothing"}},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin service restore db db.tar", "p2p_admin service restore db db.tar --node db-2"},
       .description =
-          "Nothing is replaced until the whole archive has been unpacked. The copy is then stopped for a "
-          "moment, and its former data is kept at least until the next restore. Requires the admin role."};
+          "Nothing is replaced until the whole archive has been unpacked and verified. The copy is then "
+          "stopped for a "
+          "moment, and its former data is kept at least until the next restore. Another service's archive, "
+          "and one without a manifest, need --accept data. Requires the admin role."};
 }
 
 }  // namespace p2p
