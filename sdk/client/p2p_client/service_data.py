@@ -216,7 +216,7 @@ async def restore_service(session: Session, /, service: str, file: File, *, node
         transfer.warnings.extend(optional(await session.post(move_path, {**move, "dry_run": True}), "warnings", list) or [])
     if dry_run and "risks" not in plan:
         raise Conflict("the node runs an earlier release, which cannot verify an archive", "upgrade it")
-    params = {"service": transfer.service, **accept_member(accept), **({"dry_run": True} if dry_run else {})}
+    params: Document = {"service": transfer.service, **accept_member(accept), **({"dry_run": True} if dry_run else {})}
     file = sys.stdin.buffer if file == "-" else file
     with contextlib.ExitStack() as stack:
         stream = stack.enter_context(open(file, "rb")) if isinstance(file, (str, os.PathLike)) else file
