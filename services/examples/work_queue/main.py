@@ -1,6 +1,7 @@
 """A queue whose items outlive any machine. Work may run twice, but each item gets exactly one result.
 
-An item is `todo/HASH/NAME` in the store, until one write replaces that key with `done/NAME`."""
+An item is `todo/HASH/NAME` in the store, until one write replaces that key with `done/NAME`, or with `failed/NAME`, which
+keeps its data."""
 
 import asyncio
 import hashlib
@@ -25,6 +26,7 @@ class Run(BaseService):
     async def initialize(self) -> None:
         for _ in range(self.config["workers"]):
             self.every(random.uniform(0.5, 1.5), self.work_until_idle)
+        self.every(10, self.report_failed)
 
     async def work(self, name: str, data: Any) -> Any:
         """Put your own work here. It must tolerate being repeated."""
@@ -34,8 +36,8 @@ class Run(BaseService):
     async def add(self, items: dict[str, Any]) -> None:
         if len(items) > MAX_ITEMS_PER_CALL:
             raise RpcError(Errc.invalid_params, f"items: more than {MAX_ITEMS_PER_CALL}; use several calls")
-        # The version "" requires both keys to be absent, so that a repeated call adds nothing.
-        writes = (self.write(cluster.Put(todo_key(name), {"data": data, **UNCLAIMED}, ""), cluster.Delete(f"done/{name}", ""))
+        # The version "" requires all three keys to be absent, so that a repeated call adds nothing.
+        writes = (self.write(new_item(name, data), cluster.Delete(f"done/{name}", ""), cluster.Delete(f"failed/{name}", ""))
                   for name, data in items.items())
         await asyncio.gather(*writes)
 
@@ -47,6 +49,28 @@ class Run(BaseService):
     @service_method(description="Removes up to 256 results, to make room", public=True, idempotent=True)
     async def forget(self, names: list[str]) -> None:
         await cluster.store_write(self, [cluster.Delete(f"done/{name}") for name in set(names)])
+
+    @service_method(description="Returns a page of failed items; pass its `next` as `after`", public=True, idempotent=True)
+    async def failed(self, after: str = "") -> dict[str, Any]:
+        page = await cluster.store_scan(self, "failed/", after, limit=256)
+        return {"items": {entry.key.removeprefix("failed/"): entry.value["data"] for entry in page.entries}, "next": page.next}
+
+    @service_method(description="Queues a failed item again", public=True)
+    async def retry(self, name: str) -> None:
+        entry = await cluster.store_get(self, f"failed/{name}")
+        if not entry.version:
+            raise RpcError(Errc.not_found, f"{name}: no such failed item; work_queue.failed lists them")
+        await self.write(new_item(name, entry.value["data"]), cluster.Delete(f"failed/{name}", entry.version))
+
+    @service_method(description="Deletes up to 256 failed items, with their data", public=True, idempotent=True)
+    async def discard(self, names: list[str]) -> None:
+        await cluster.store_write(self, [cluster.Delete(f"failed/{name}") for name in set(names)])
+
+    async def report_failed(self) -> None:
+        if (await cluster.store_scan(self, "failed/", "", 1)).entries:
+            await cluster.raise_problem(self, "failed", "items have failed; list them with `failed`, then `retry` or `discard`")
+        else:
+            await cluster.clear_problem(self, "failed")
 
     async def work_until_idle(self) -> None:
         # Workers that all began at the first key would compete for it, so each begins at a random one.
@@ -69,8 +93,8 @@ class Run(BaseService):
         """Claims an item and works on it. Returns False if another worker was faster."""
         name, attempts = item.key.split("/", 2)[2], item.value["attempts"] + 1
         if attempts > MAX_ATTEMPTS:
-            outcome = {"error": f"no result after {MAX_ATTEMPTS} attempts; see the service's log"}
-            return bool(await self.write(cluster.Delete(item.key, item.version), cluster.Put(f"done/{name}", outcome)))
+            failed = cluster.Put(f"failed/{name}", {"data": item.value["data"]})  # smaller, so it fits into a full store
+            return bool(await self.write(cluster.Delete(item.key, item.version), failed))
         deadline = math.ceil(time.time() + self.config["claim_seconds"])
         version = await self.claim(item, {"claim": secrets.token_hex(8), "deadline": deadline, "attempts": attempts})
         if not version:
@@ -108,5 +132,5 @@ def is_writer_lost(error: RpcError) -> bool:
     return (error.data or {}).get("reason") in ("no_writer", "outcome_unknown")
 
 
-def todo_key(name: str) -> str:
-    return f"todo/{hashlib.sha256(name.encode()).hexdigest()[:8]}/{name}"
+def new_item(name: str, data: Any) -> cluster.Put:
+    return cluster.Put(f"todo/{hashlib.sha256(name.encode()).hexdigest()[:8]}/{name}", {"data": data, **UNCLAIMED}, "")

@@ -49,13 +49,32 @@ class Queue(unittest.TestCase):
         self.queue.advance(20)
         self.assertEqual(other.store, {"done/a": {"result": 2}})
 
-    def test_an_item_that_always_fails_ends_with_an_error(self) -> None:
-        self.queue.call("add", items={"b": None})
+    def fail_five_times(self) -> None:
+        self.queue.service.work = work = mock.AsyncMock(side_effect=OSError("the mail server is down"))
         for _ in range(6):
-            self.assertNotIn("done/b", self.queue.store)
+            self.assertEqual(self.queue.call("failed")["items"], {})
             self.clock.return_value += 32
             self.queue.advance(2)
-        self.assertIn("5 attempts", self.queue.store["done/b"]["error"])
+        self.queue.advance(10)
+        self.assertEqual((work.await_count, list(self.queue.problems)), (5, ["failed"]))
+        self.assertEqual(self.queue.call("failed"), {"items": {"a": "two words"}, "next": None})
+        del self.queue.service.work
+
+    def test_a_failed_item_is_kept_until_it_is_retried(self) -> None:
+        self.fail_five_times()
+        self.queue.call("add", items={"a": "other"})
+        self.queue.call("forget", names=["a"])
+        self.assertEqual(self.queue.store, {"failed/a": {"data": "two words"}})
+        self.queue.call("retry", name="a")
+        self.queue.advance(11)
+        self.assertEqual((self.queue.store, self.queue.problems), ({"done/a": {"result": 2}}, {}))
+        self.assertRaisesRegex(RpcError, "no such failed item", self.queue.call, "retry", name="a")
+
+    def test_a_failed_item_can_be_discarded(self) -> None:
+        self.fail_five_times()
+        self.queue.call("discard", names=["a"])
+        self.queue.advance(11)
+        self.assertEqual((self.queue.store, self.queue.problems), ({}, {}))
 
     def test_a_full_store_refuses_items_but_finishes_those_that_it_has(self) -> None:
         store = self.queue.store
