@@ -1,2 +1,2 @@
 #!/bin/sh
-cat "$DATA_DIR/problems" && test ! -s "$DATA_DIR/problems"
+cat .cache/problems && test ! -s .cache/problems

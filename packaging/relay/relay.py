@@ -1,7 +1,7 @@
 """Runs HAProxy with the node's listeners, and replaces it when they change. The old process finishes its connections.
 
 HAProxy's own reload is not enough: if one port is taken, it closes all ports for two seconds and keeps the old list.
-What is wrong goes to $DATA_DIR/problems, which the service's check reads.
+What is wrong goes to .cache/problems, which the service's check reads.
 """
 
 import contextlib
@@ -68,10 +68,19 @@ def report(text: str) -> None:
             file.unlink()
 
 
+def enter_scratch_folder() -> None:
+    """The node discards .cache with the working folder, whereas it would protect files in DATA_DIR as data."""
+    for name in ("haproxy.cfg", "haproxy.pid", "haproxy.sock", "problems"):  # where the relay of 1.5.0 kept them
+        with contextlib.suppress(OSError):
+            Path(os.environ["DATA_DIR"], name).unlink()
+    os.makedirs(".cache", exist_ok=True)
+    os.chdir(".cache")
+
+
 def main() -> None:
     signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
     defaults, listeners = Path("relay.cfg").read_text(), Path(os.environ["ENDPOINTS_DIR"], "haproxy.cfg")
-    os.chdir(os.environ["DATA_DIR"])
+    enter_scratch_folder()
     haproxy, quiet_until = HAProxy(), 0.0
     report("starting")
     while True:
