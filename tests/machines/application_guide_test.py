@@ -10,6 +10,7 @@ import subprocess
 import unittest
 
 from testbed.local.requester import Requester
+from testbed.network.examples_kit import MARK, ODD_PASSWORD
 from testbed.systemd import images
 from testbed.systemd.application_guide import (AUTHORITY, DATABASE, DOMAIN, FOLDERS, PAGE, SECTIONS, enter_step, start_pebble,
                                                steps_of)
@@ -63,6 +64,23 @@ class Guide(MachinesTest):
         self.ctl.run(wrong, code=7, seconds=300)
         wait_for("the earlier certificate", lambda: self.ctl.succeeds(f"curl -fsS https://{DOMAIN}/health"))
 
+    def change_each_variable(self):
+        """The page has changed DB_PASSWORD already. Clients that alone get a wrong password must notice it."""
+        for name, machines in (("DB_PASSWORD", "app=notes"), ("REDIS_PASSWORD", "tier=web")):
+            self.ctl.run(f"p2p_admin var set {name} --label {machines} --force --healthy-for 0s || [ $? = 7 ]", ODD_PASSWORD,
+                         seconds=300)
+            wait_for("a clean status", lambda: self.ctl.succeeds("p2p_admin status --check"), 120)
+        wait_for("the application", lambda: self.ctl.succeeds(f"curl -fsS https://{DOMAIN}/health"))
+        self.ctl.run("p2p_admin var set DB_PASSWORD --node web-1 --for notes --healthy-for 0s", "not-the-password", code=7,
+                     seconds=300)
+        for machine in self.hosts.values():
+            self.assertNotIn(MARK, machine.run("ps -eww -o args; journalctl").out)
+
+        self.ctl.run(f"echo {self.hosts['web-1'].address} other.example.com >>/etc/hosts")
+        for domain in ("other.example.com", DOMAIN):
+            self.ctl.run(f"p2p_admin var set DOMAIN={domain} --label tier=web --healthy-for 0s", seconds=300)
+            wait_for(domain, lambda: self.ctl.succeeds(f"curl -fsS https://{domain}/notes/1"))
+
     def query(self, sql):
         command = shlex.quote(f"psql -Atc {shlex.quote(sql)} notes")
         return self.ctl.run(f"p2p_admin run --in notes_worker --raw -- {command}").out.split()
@@ -114,6 +132,7 @@ class Guide(MachinesTest):
         self.assertEqual(list(SECTIONS)[-3:], ["Change the schema", "Back up the database", "Lose the database's machine"])
         self.follow(*list(SECTIONS)[:-3])
         self.try_a_wrong_authority()
+        self.change_each_variable()
         accounts = self.hosts["web-2"].run("ps -eo user:30,args | awk '/gunicor[n]|celer[y]/ { print $1 }' | sort -u").out
         self.assertRegex(accounts, r"\Ap2ps-\w+\np2ps-\w+\n\Z")
 

@@ -15,6 +15,7 @@ database = redis.Redis.from_url(os.environ["REDIS_URL"], password=os.environ["RE
 
 os.environ["P2P_COORD"] = os.environ["COORDINATOR"]  # unlike the argument `coord`, this lets other coordinators take over
 with Cluster(token_file=os.environ["KEY_FILE"]) as cluster:
+    cluster.nodes()  # a wrong key or address must fail now, while its change can be undone, and not at the next order
     while not stopping.is_set():
         # The order stays in the queue until it has a receipt, so a crash loses nothing.
         if order := database.blmove("orders", "orders", timeout=1):

@@ -74,7 +74,7 @@ def lose_and_restore_the_database(company, ledger):
         company.postgres = company.nodes["db-2"]
         restored = ledger.stored_notes()
         assert before_backup <= restored and "written after the backup" not in restored, sorted(before_backup - restored)
-        follow(company, "Lose the database's machine", "pg_restore")
+        follow(company, "Lose the database's machine", "load.sh|manage.py migrate")
         loaded = time.time()
     at_risk = ledger.confirmed("notes", begun_before=loaded) - before_dump
     restored = ledger.stored_notes()

@@ -19,7 +19,7 @@ DATABASE = "/var/lib/p2p_admin-services/notes_db@8001/postgres"
 PEBBLE = {"listenAddress": ":14000", "managementListenAddress": ":15000", "certificate": "/root/pebble.crt",
           "privateKey": "/root/pebble.key", "httpPort": 80, "tlsPort": 443}
 # These wait for the worker, the relay, or for the cluster to notice a lost machine.
-MAY_LAG = "/notes/1$|after the backup|pg_restore|ORDER BY|p2p_admin status"
+MAY_LAG = "/notes/1$|after the backup|load.sh|manage.py migrate|ORDER BY|p2p_admin status"
 
 
 def start_pebble(client, proxy):
