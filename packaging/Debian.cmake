@@ -19,7 +19,7 @@ foreach(program upgrade patch prometheus)
 endforeach()
 # No conffile: `setup` edits it, so dpkg would ask about it whenever the template changes. postinst copies it.
 install(FILES ${packaging}/config.toml DESTINATION share/p2p_admin ${system})
-install(PROGRAMS ${packaging}/runbooks/mail.sh DESTINATION share/p2p_admin/runbooks ${system})
+install(PROGRAMS ${packaging}/runbooks/mail.sh ${packaging}/runbooks/restic.sh DESTINATION share/p2p_admin/runbooks ${system})
 install(FILES ${packaging}/needrestart.conf DESTINATION /etc/needrestart/conf.d RENAME p2p-admin.conf ${system})
 install(DIRECTORY DESTINATION /etc/p2p_admin/services ${system})
 foreach(package p2p-admin p2p-admin-dev)

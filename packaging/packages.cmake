@@ -14,7 +14,7 @@ set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_DEPENDS "adduser, libarchive13, libc6 (>= 2.3
 # For services with a requirements.txt, for logins in the Python client, for webhooks and for single sign-on. A node needs none
 # of them. The two libraries are not required, so that a machine without a mirror can upgrade (ADR 0063).
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_RECOMMENDS "python3-venv, python3-cryptography, ca-certificates, libcjose0, libcurl4")
-set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SUGGESTS "p2p-admin-dev, curl, etcd-server, libpam-systemd, nodejs, redis-server")
+set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SUGGESTS "p2p-admin-dev, curl, etcd-server, libpam-systemd, nodejs, redis-server, restic")
 set(CPACK_DEBIAN_P2P-ADMIN_DESCRIPTION "commands and remote calls on a fleet of machines
 One program runs on every machine. It finds the others, runs the services that
 are dropped into a folder, and makes their methods callable from everywhere:

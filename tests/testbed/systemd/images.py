@@ -22,7 +22,7 @@ from testbed import ROOT, TREE
 # Machines cannot reach a mirror, so what tests need there is listed here.
 TOOLS = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "curl", "nftables", "sudo", "python3-apt",
          "python3-cryptography", "etcd-server", "rpm", "dnf", "dnf-plugins-core", "openssh-server", "openssl", "prometheus",
-         "python3-venv", "nginx-light", "haproxy", "redis-server", "gunicorn", "python3-redis"]
+         "python3-venv", "nginx-light", "haproxy", "redis-server", "gunicorn", "python3-redis", "restic"]
 APPLICATION = ["postgresql", "python3-django", "python3-psycopg2", "celery", "caddy", "pebble"]
 # A test starts the servers that it needs.
 DISABLED = ["etcd", "ssh", "prometheus", "nginx", "haproxy", "redis-server", "postgresql", "caddy"]
