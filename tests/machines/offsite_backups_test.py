@@ -192,6 +192,22 @@ class Faults(MachinesTest):
         self.ctl.boot()
         self.site.wait_for_problem("the last run of offsite-backup: missed")
 
+    def test_a_backup_fails_while_the_machine_of_the_database_is_off(self) -> None:
+        before = self.site.snapshots()
+        self.db.power_off()
+        self.addCleanup(self.site.wait_until_healthy)
+        self.addCleanup(self.db.boot)
+        self.assertIn("not saved: db.tar", self.ctl.run(BACK_UP, code=7).out)
+        self.assertEqual(self.site.snapshots(), before)
+
+    def test_a_mounted_disk_can_hold_the_repository(self) -> None:
+        self.addCleanup(self.set_variable, "RESTIC_REPOSITORY", REPOSITORY)
+        self.ctl.small_disk("/mnt/mounted", 50)
+        self.ctl.run(f"RESTIC_PASSWORD={PASSWORD} restic init -r /mnt/mounted/shop")
+        self.set_variable("RESTIC_REPOSITORY", "/mnt/mounted/shop")
+        self.ctl.run(f"{BACK_UP} && {CHECK}")
+        self.assertEqual(len(self.ctl.run("ls /mnt/mounted/shop/snapshots").out.split()), 3)
+
     def test_a_missing_or_local_repository_fails_before_the_database_is_stopped(self) -> None:
         self.addCleanup(self.set_variable, "RESTIC_REPOSITORY", REPOSITORY)
         self.ctl.run(f"mkdir /mnt/disk && RESTIC_PASSWORD={PASSWORD} restic init -r /mnt/local")
