@@ -40,7 +40,7 @@ class GoingBack(UpgradeCase):
 
         ctl.run("systemctl stop p2p-admin@coordinator")
         wait_for("the writer to count as off", lambda: not standby.succeeds("p2p_admin coordinators"))
-        recovered = standby.run("p2p_admin coordinators recover --yes --pause-schedules")
+        recovered = standby.run("p2p_admin coordinators recover --yes --accept data --pause-schedules")
         self.assertRegex(recovered.err, "may be outdated.*schedules.*variables")
         self.assertIn("a recovery", standby.run("p2p_admin runbook ls trim").out)
         standby.run("p2p_admin runbook resume trim && systemctl restart p2p-admin@coordinator")

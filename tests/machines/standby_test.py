@@ -22,7 +22,7 @@ class Standby(MachinesTest):
         standby.run("p2p_admin run --node web-2 --as root -- touch /root/served")
         self.assertTrue(web.succeeds("test -e /root/served"))
         wait_for("the writer to count as off", lambda: not standby.succeeds("p2p_admin coordinators"))
-        standby.run("p2p_admin coordinators recover --yes && p2p_admin user add ann")
+        standby.run("p2p_admin coordinators recover --yes --accept data && p2p_admin user add ann")
         self.assertIn("ann", web.run("p2p_admin user ls").out)
 
         ctl.boot()

@@ -25,7 +25,8 @@ OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/acces
                 ("POST", "/peer/endpoints"), ("POST", "/peer/service-jobs"), ("POST", "/peer/deployments/data"),
                 ("POST", "/peer/deployments/version"), ("POST", "/peer/deployments/data-place"), ("GET", "/peer/title"),
                 ("POST", "/peer/leases/copy")}
-BETWEEN_COORDINATORS = {"/peer/notify/queue", "/peer/stores/heads", "/peer/stores/rows", "/peer/stores/merge"}
+BETWEEN_COORDINATORS = {"/peer/notify/queue", "/peer/stores/heads", "/peer/stores/rows", "/peer/stores/merge",
+                        "/peer/stores/confirm"}
 
 
 class Access(NetworkCase):

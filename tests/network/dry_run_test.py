@@ -218,10 +218,10 @@ class ThroughAnotherCoordinator(Previews, QuorumCase):
         for machine in other, writer:
             machine.stop()
         self.watched = [self.user]
-        until(lambda: self.user.ran("coordinators", "recover", "--dry-run").returncode == 0, self.logs, 90)
-        predicted = {name for name, _ in self.preview("coordinators", "recover")}
+        until(lambda: "--accept data" in self.user.ran("coordinators", "recover", "--dry-run").stderr, self.logs, 90)
+        predicted = {name for name, _ in self.preview("coordinators", "recover", "--accept", "data")}
         self.assertIn(f"join token {token}", predicted)
-        removed = self.user.json("coordinators", "recover", "--yes")["removed"]
+        removed = self.user.json("coordinators", "recover", "--yes", "--accept", "data")["removed"]
         self.assertEqual({name for name in predicted if name.startswith("certificate")},
                          {f"certificate of {name}" for name in removed})
         self.assertEqual(list(self.preview("coordinators", "dismiss")), [(f"coordinator {self.user.name}", "warning")])

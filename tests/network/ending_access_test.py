@@ -33,7 +33,7 @@ class EndingAccess(HubCase):
         laptop.run("run", "--node", "web", "--detach", "--", ticking(plain), env=eve)
         until(lambda: lines(plain), web.text)
         ctl.stop(signal.SIGKILL)
-        until(lambda: standby.ran("coordinators", "recover", "--yes").returncode == 0, standby.text, 60)
+        until(lambda: standby.ran("coordinators", "recover", "--yes", "--accept", "data").returncode == 0, standby.text, 60)
         self.assertFalse(has_stopped_growing(plain) or has_stopped_growing(detached))
 
         standby.run("user", "rm", "eve", "--yes")

@@ -94,7 +94,7 @@ class GoingBack(NetworkCase):
         self.standby.start("coordinator")
         for machine in self.standby, self.web:
             machine.wait_nodes("standby", "web")
-        self.standby.run("coordinators", "recover", "--yes")
+        self.standby.run("coordinators", "recover", "--yes", "--accept", "data")
         self.assertEqual(self.hub.beside("coordinator").wait(60), 78)
         self.assertEqual(list(superseded(self.standby)), ["the table 'vars' of the removed coordinator hub"])
         self.assertIn("fourth", str(superseded(self.standby)))

@@ -48,7 +48,7 @@ class Discovery(StandbyCase):
         self.assertEqual(asyncio.run(waiting.call("system.ping", target="local"))["node_id"], "hub2")
 
         self.wait_until_writer_is_off()
-        self.hub2.run("coordinators", "recover", "--yes")
+        self.hub2.run("coordinators", "recover", "--yes", "--accept", "data")
         folder = self.laptop.home / "greeter"
         folder.mkdir()
         (folder / "main.py").write_text(SOURCE.format(word="hello"))

@@ -64,7 +64,7 @@ class Etcd(QuorumCase):
         self.assertEqual(self.hub.ran("coordinators").returncode, 7)
         self.assertIn("CORRUPT", self.hub.ran("status").stdout)
         self.assertIn("CORRUPT", self.hub.run("user", "add", "bob", code=3))
-        self.hub.run("coordinators", "recover", "--yes")
+        self.hub.run("coordinators", "recover", "--yes", "--accept", "data")
         self.hub.run("user", "add", "bob")
         self.assertEqual(users(self.hub), ["eve", "bob"])
 

@@ -133,7 +133,7 @@ class Recovery(QuorumCase):
         for line in ("p2p_quorum_members 3", "p2p_quorum_voters 1", "p2p_quorum_has_majority 0"):
             self.assertIn(line, metrics)
         self.assertIn("coordinators recover", self.laptop.run("user", "add", "bob", code=3))
-        recovered = self.laptop.run("coordinators", "recover", "--yes")
+        recovered = self.laptop.run("coordinators", "recover", "--yes", "--accept", "data")
         self.assertRegex(recovered, r"hub3 is the writer, and hub2?, ?hub2? are removed")
         claim = claim_of(self.laptop.run("user", "add", "bob"))
         self.assertEqual(join_as("second", spent, self.laptop, self.hub3).status, 401)

@@ -63,7 +63,7 @@ class RecoveredPrograms(NetworkCase):
     def recover(self):
         self.ctl.stop()
         self.standby.wait_nodes("standby", "web")
-        self.standby.run("coordinators", "recover", "--yes")
+        self.standby.run("coordinators", "recover", "--yes", "--accept", "data")
 
     def test_what_needs_no_lease_keeps_its_process_and_port(self):
         net = self.enterContext(cluster("ctl", "web", spare={"standby"}))

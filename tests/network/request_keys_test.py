@@ -317,7 +317,7 @@ class Coordinators(KeyCase, QuorumCase):
         until(lambda: saved(standby, "system") == saved(writer, "system"), standby.text)
         writer.stop(signal.SIGKILL)
         self.assertEqual((till.pay(standby, "refused").status, till.runs("refused")), (503, 0))
-        until(lambda: standby.ran("coordinators", "recover", "--yes").returncode in (0, 7), standby.text, 60)
+        until(lambda: standby.ran("coordinators", "recover", "--yes", "--accept", "data").returncode in (0, 7), standby.text, 60)
         till.token = till.token_of(standby, "ann")
         assert_all_replayed(standby)
 

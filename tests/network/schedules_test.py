@@ -91,7 +91,7 @@ class Failover(QuorumCase):
         api(hub).wait("trim", unseen := self.clock.next_hour(), "done")
         hub.stop(signal.SIGKILL)
         standby.start("coordinator", ready=False)
-        until(lambda: standby.ran("coordinators", "recover", "--yes").returncode in (0, 7), self.logs, 60)
+        until(lambda: standby.ran("coordinators", "recover", "--yes", "--accept", "data").returncode in (0, 7), self.logs, 60)
         api(standby).wait("trim", unseen, "unknown")
         self.assert_retires(hub, hub.beside("coordinator"))
         self.assertEqual([name for name in ("runbooks.json", "schedules.json") if (hub.state / name).exists()], [])

@@ -210,7 +210,7 @@ class Coordinators(QuorumCase):
         self.wait_for_copy(standby, writer)
         keys = ask(self.web, "store_keys")
         writer.stop()
-        until(lambda: "recent writes" in standby.ran("coordinators", "recover", "--yes").stderr, standby.text)
+        until(lambda: standby.ran("coordinators", "recover", "--yes", "--accept", "data").returncode in (0, 7), standby.text)
         self.assertEqual((ask(self.web, "store_keys"), ask(self.web, "store_get", "first")), (keys, [1, self.first]))
 
     def test_a_lost_response_is_reported_and_a_backup_repairs_damage(self) -> None:
@@ -279,7 +279,8 @@ class Coordinators(QuorumCase):
             self.assertEqual(ask(self.web, "store_put", "refused", 1)["reason"], "no_writer")
             follower.run("restore", "state.tar.gz")
             follower.start("coordinator", ready=False)
-            until(lambda: follower.ran("coordinators", "recover", "--yes").returncode in (0, 7), follower.text)
+            until(lambda: follower.ran("coordinators", "recover", "--yes", "--accept", "data").returncode in (0, 7),
+                  follower.text)
             until(lambda: ask(self.web, "store_keys") == keys, follower.text, 60)
 
 

@@ -48,7 +48,7 @@ class Standby(StandbyCase):
                                    f"https://{self.hub2.at}/metrics")[1]
         self.assertIn('p2p_coordinator_up{coordinator="hub",duty="writer"} 0', metrics)
 
-        recovered = self.laptop.ran("coordinators", "recover", "--yes")
+        recovered = self.laptop.ran("coordinators", "recover", "--yes", "--accept", "data")
         self.assertEqual(recovered.returncode, 7, recovered)
         self.assertRegex(recovered.stdout + recovered.stderr, "hub2 is the writer, and hub is removed.*unreachable: off ")
         self.laptop.run("user", "add", "eve")
@@ -89,7 +89,7 @@ class Standby(StandbyCase):
         self.hub.ran("user", "rm", "eve", "--yes")
         self.hub.stop()
         self.wait_until_writer_is_off()
-        self.hub2.run("coordinators", "recover", "--yes")
+        self.hub2.run("coordinators", "recover", "--yes", "--accept", "data")
         self.hub2.run("user", "rm", "dan", "--yes")
         self.net.unplug("hub", out=False)
         token = self.hub2.run("token", "join", "--coordinator", "-q").strip()
@@ -107,7 +107,7 @@ class Standby(StandbyCase):
         self.hub.run("user", "add", "eve")
         self.net.unplug("hub")
         self.wait_until_writer_is_off()
-        self.hub2.run("coordinators", "recover", "--yes")
+        self.hub2.run("coordinators", "recover", "--yes", "--accept", "data")
         self.hub.ran("user", "rm", "eve", "--yes")
         self.net.unplug("hub", out=False)
         self.assert_retires(self.hub, self.hub.node)
@@ -178,7 +178,7 @@ class Standby(StandbyCase):
         for change in (("label", "web1", "a=b"), ("deploy", "rm", "greeter", "--yes"), ("forget", "hub", "--yes"),
                        ("keys", "rotate", "gossip"), ("allow", "ann", "logs", "--node", "web1")):
             self.assertIn("only the writer", self.hub2.run(*change, code=3))
-        self.hub2.run("coordinators", "recover", "--yes")
+        self.hub2.run("coordinators", "recover", "--yes", "--accept", "data")
         until(lambda: len(greeting()) == 2, lambda: self.hub2.ran("deploy", "ls").stdout + self.hub2.text()[-3000:], 30)
 
     def test_the_writer_is_restored_from_backups_made_before_and_after_the_standby_joined(self):
@@ -198,7 +198,7 @@ class Standby(StandbyCase):
             self.assertEqual(users(self.hub), [])
         self.hub.stop()
         self.wait_until_writer_is_off()
-        self.hub2.run("coordinators", "recover", "--yes")
+        self.hub2.run("coordinators", "recover", "--yes", "--accept", "data")
         self.hub.forget_state()
         self.hub.run("restore", "after.tar.gz")
         self.assert_retires(self.hub, self.hub.beside("coordinator"))

@@ -161,7 +161,7 @@ class Backups(QuorumCase):
         self.assertIsInstance(ask(self.web, "store_put", "stale", 1), str)
         self.hub.stop(signal.SIGKILL)
         self.hub2.start("coordinator")
-        until(lambda: "recent writes" in self.hub2.ran("coordinators", "recover", "--yes").stderr, self.logs)
+        until(lambda: self.hub2.ran("coordinators", "recover", "--yes", "--accept", "data").returncode in (0, 7), self.logs)
         self.assertGreater(self.served(), last)
         self.commit()
 
@@ -187,7 +187,8 @@ class Backups(QuorumCase):
                 machine.forget_state()
             self.hub.run("restore", "root.tar.gz")
             self.hub.start("coordinator", ready=False)
-            until(lambda: "recent writes" in self.hub.ran("coordinators", "recover", "--yes").stderr, self.logs, 90)
+            until(lambda: self.hub.ran("coordinators", "recover", "--yes", "--accept", "data").returncode in (0, 7),
+                  self.logs, 90)
             self.assertGreater(self.served(), last)
             self.assertEqual(self.commit(), self.served())
 

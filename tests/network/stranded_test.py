@@ -37,7 +37,7 @@ class Stranded(HubCase):
         new.wait_nodes("ctl", "new", "web")
         net.ctl.stop()
         new.wait_nodes("new", "web")
-        self.assertIn("ctl is a hub", new.ran("coordinators", "recover", "--yes").stderr)
+        self.assertIn("ctl is a hub", new.ran("coordinators", "recover", "--yes", "--accept", "data").stderr)
         for machine in returning:  # they have the same old keys, and so first join each other
             machine.start("worker", ready=False)
         for machine in returning:

@@ -189,7 +189,7 @@ class Failover(QuorumCase):
 
     def recover(self, survivor: Machine, password: str) -> None:
         """Afterwards it gives out the stored value, and makes changes."""
-        until(lambda: survivor.run("coordinators", "recover", "--yes"), self.logs, 60)
+        until(lambda: survivor.run("coordinators", "recover", "--yes", "--accept", "data"), self.logs, 60)
         survivor.run("label", survivor.name, "env=prod", "--yes")
         until(lambda: "own-vars.json" in files_with(survivor, password), self.logs)
         vars_of(survivor).set("last-password")

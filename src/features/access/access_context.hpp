@@ -10,12 +10,14 @@ namespace p2p {
 
 class JobSubmitter;
 class Placements;
+class StoreRecovery;
 
 struct AccessContext : NodeContext {
   const Provided<Variables>& vars;
   const Provided<Placements>& placements;
   const Provided<Maintenance>& maintenance;
   const Provided<JobSubmitter>& jobs;
+  const Provided<StoreRecovery>& store_recovery;
 };
 
 }  // namespace p2p

@@ -304,7 +304,7 @@ void AccessFeature::make_control() {
               .has_provider = [this] { return sso_->provider().has_value(); },
               .permit = [this] { return sso_->permit(); }}});
   coordinators_.emplace(Coordinators::Parts{node_, *tls_, *store_, sync_->table(), *control_, enrolment(),
-                                            etcd(), hooks_.exit});
+                                            etcd(), node_.store_recovery, hooks_.exit});
   rotation_.emplace(CaRotation::Parts{node_, *tls_, *store_, sync_->table(), *control_, *inventory_,
                                       enrolment(), [this] { hooks_.use_tls(tls_->server()); }});
 }

@@ -40,14 +40,14 @@ Result<void> touch_store(StoreDatabase& database) {
 }  // namespace
 
 ClusterStores::ClusterStores(ClusterContext& node, StoreFiles& files, StoreDatabases& databases,
-                             StorePauses& pauses, EtcdEntries& etcd)
+                             StorePauses& pauses, EtcdEntries& etcd, StandbyLink& standby)
     : node_(node),
       control_(node.leadership.store()),
       files_(files),
       databases_(databases),
       pauses_(pauses),
       etcd_(etcd),
-
+      standby_(standby),
       run_(std::make_shared<WriterRun>(node.state, node.clock)) {
   control_.record_owners.emplace_back([this](const std::string&) { return leave_etcd(); });
 }
@@ -78,7 +78,7 @@ Result<void> ClusterStores::admit(const StoreRequest& request) const {
     return fail(store_not_reached("the restored writer waits a few seconds for its standby's newer copy"));
   if (const std::string why = request.is_write() ? earlier_coordinator() : ""; !why.empty())
     return fail(Errc::unavailable, why, Value{{"sent", false}});
-  return {};
+  return request.is_write() ? standby_.admit_write() : Result<void>();
 }
 
 bool ClusterStores::is_busy(const std::string& name) const {
@@ -101,6 +101,8 @@ bool ClusterStores::prepare_fallback() {
 void ClusterStores::run(StoreRequests requests, Ended done) {
   const std::string name = requests.front().store;
   (void)files_.current();
+  if (std::ranges::any_of(requests, &StoreRequest::is_write))
+    done = standby_.confirming(name, std::move(done));
   if (!files_.is_converted(name)) {
     if (std::ranges::none_of(requests, &is_write_of_service) || !conversion_obstacle(name).empty())
       return run_on_document(requests, std::move(done));

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "service_store/etcd_entries.hpp"
+#include "service_store/standby/standby_link.hpp"
 #include "service_store/store_backend.hpp"
 #include "service_store/store_files.hpp"
 
@@ -13,7 +14,7 @@ namespace p2p {
 class ClusterStores final : public StoreBackend {
  public:
   ClusterStores(ClusterContext& node, StoreFiles& files, StoreDatabases& databases, StorePauses& pauses,
-                EtcdEntries& etcd);
+                EtcdEntries& etcd, StandbyLink& standby);
 
   [[nodiscard]] Result<void> admit(const StoreRequest& request) const override;
   [[nodiscard]] bool is_busy(const std::string& name) const override;
@@ -61,6 +62,7 @@ class ClusterStores final : public StoreBackend {
   StoreDatabases& databases_;
   StorePauses& pauses_;
   EtcdEntries& etcd_;
+  StandbyLink& standby_;
   std::shared_ptr<WriterRun> run_;  // belongs to the thread of the databases
   std::map<std::string, Failure> unconverted_, unwritable_;
   std::set<std::string> catching_up_;

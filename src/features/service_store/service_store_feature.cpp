@@ -6,6 +6,7 @@
 #include "service_store/local_stores.hpp"
 #include "service_store/request_keys/key_client.hpp"
 #include "service_store/request_keys/key_register.hpp"
+#include "service_store/standby/standby_receiver.hpp"
 #include "service_store/store_follower.hpp"
 #include "service_store/store_link.hpp"
 #include "service_store/store_marks.hpp"
@@ -25,8 +26,11 @@ class ServiceStoreFeature final : public Feature {
         marks_(node, databases_),
         etcd_(node, files_, pauses_, databases_,
               [this](const std::string& id) { return follower_.is_current(id); }),
-        follower_(node, files_, pauses_, databases_,
+        transfers_(node, files_),
+        follower_(node, files_, pauses_, databases_, transfers_,
                   [this](const std::string& name) { return etcd_.is_current(name); }),
+        receiver_(node, files_, follower_),
+        standby_(node, files_, databases_, pauses_, transfers_),
         backend_(make_backend()),
         snapshots_(node, databases_, *backend_),
         writer_(node, *backend_, pauses_),
@@ -52,10 +56,13 @@ class ServiceStoreFeature final : public Feature {
   [[nodiscard]] std::vector<FeatureProblem> sizes() const {
     return store_size_warnings(backend_->summaries());
   }
+  [[nodiscard]] StoreRecovery& recovery() { return receiver_; }
   void tick() override {
     files_.tick();
     etcd_.tick();
     follower_.tick();
+    receiver_.tick();
+    standby_.tick();
     backend_->tick();
     writer_.tick();
     link_.tick();
@@ -64,11 +71,19 @@ class ServiceStoreFeature final : public Feature {
     key_register_.tick();
     key_client_.tick();
   }
-  void finish(Job done) override { key_client_.flush(std::move(done)); }
+  void cluster_changed(const ClusterViewPtr& /*view*/,
+                       std::span<const std::string_view> /*events*/) override {
+    receiver_.tick();
+    standby_.tick();
+  }
+  void finish(Job done) override {
+    key_client_.flush([this, done = std::move(done)]() mutable { standby_.hand_over(std::move(done)); });
+  }
   [[nodiscard]] std::vector<FeatureProblem> problems() const override {
     std::vector<FeatureProblem> all = writer_.problems();
     std::ranges::move(etcd_.problems(), std::back_inserter(all));
     std::ranges::move(follower_.problems(), std::back_inserter(all));
+    std::ranges::move(standby_.problems(), std::back_inserter(all));
     std::ranges::move(snapshots_.problems(), std::back_inserter(all));
     std::ranges::move(marks_.problems(), std::back_inserter(all));
     return all;
@@ -83,7 +98,7 @@ class ServiceStoreFeature final : public Feature {
  private:
   [[nodiscard]] std::unique_ptr<StoreBackend> make_backend() {
     if (!node_.leadership.is_networked()) return std::make_unique<LocalStores>(node_, databases_);
-    return std::make_unique<ClusterStores>(node_, files_, databases_, pauses_, etcd_);
+    return std::make_unique<ClusterStores>(node_, files_, databases_, pauses_, etcd_, standby_);
   }
 
   [[nodiscard]] Result<StoreRequest> from_service(const std::string& service, StoreRequest request) const {
@@ -121,7 +136,10 @@ class ServiceStoreFeature final : public Feature {
   StoreDatabases databases_;
   StoreMarks marks_;
   EtcdEntries etcd_;
+  StoreTransfers transfers_;
   StoreFollower follower_;
+  StandbyReceiver receiver_;
+  StandbyLink standby_;
   const std::unique_ptr<StoreBackend> backend_;
   StoreSnapshots snapshots_;
   StoreWriter writer_;
@@ -133,14 +151,15 @@ class ServiceStoreFeature final : public Feature {
 
 }  // namespace
 
-Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods,
-                                std::unique_ptr<WorkQueue> database_work, RequestKeyHooks key_hooks,
-                                const std::function<void(StoreSizeReader)>& use_sizes) {
+Result<Providing<StoreRecovery>> install_service_store(
+    ServiceStoreContext& node, NodeMethods& methods, std::unique_ptr<WorkQueue> database_work,
+    RequestKeyHooks key_hooks, const std::function<void(StoreSizeReader)>& use_sizes) {
   auto feature =
       std::make_unique<ServiceStoreFeature>(node, methods, std::move(database_work), std::move(key_hooks));
   if (auto loaded = feature->load(); !loaded) return fail(loaded.error());
   if (use_sizes) use_sizes(std::bind_front(&ServiceStoreFeature::sizes, feature.get()));
-  return feature;
+  StoreRecovery& recovery = feature->recovery();
+  return Providing<StoreRecovery>{recovery, std::move(feature)};
 }
 
 }  // namespace p2p

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/threads/work_queue.hpp"
+#include "feature/store_recovery.hpp"
 #include "service_store/service_store_context.hpp"
 
 namespace p2p {
@@ -20,9 +21,8 @@ struct RequestKeyHooks {
 using StoreSizeReader = std::function<std::vector<FeatureProblem>()>;
 
 /// `database_work` runs all that uses the stores' databases. `use_sizes` runs during the installation.
-[[nodiscard]] Installed install_service_store(ServiceStoreContext& node, NodeMethods& methods,
-                                              std::unique_ptr<WorkQueue> database_work,
-                                              RequestKeyHooks key_hooks = {},
-                                              const std::function<void(StoreSizeReader)>& use_sizes = {});
+[[nodiscard]] Result<Providing<StoreRecovery>> install_service_store(
+    ServiceStoreContext& node, NodeMethods& methods, std::unique_ptr<WorkQueue> database_work,
+    RequestKeyHooks key_hooks = {}, const std::function<void(StoreSizeReader)>& use_sizes = {});
 
 }  // namespace p2p

@@ -150,6 +150,12 @@ std::vector<std::string> StoreFiles::converted() const {
   return {names.begin(), names.end()};
 }
 
+std::string StoreFiles::document_mark(const std::string& name) const {
+  const auto found = replicas_.find(name);
+  if (found == replicas_.end() || !found->second.keys || found->second.is_marker()) return {};
+  return found->second.mark();
+}
+
 void StoreFiles::mark_converted(const std::string& name) {
   if (const StoreReplica& replica = replicas_[name]; !replica.is_marker())
     use(name, replica.with_text(converted_store));

@@ -64,6 +64,11 @@ class StoreFiles {
   [[nodiscard]] bool may_exist(const std::string& name) const {
     return has_gone_back_ || replicas_.contains(name);
   }
+  /// On a standby: fetches the documents that differ, unless it is doing so.
+  void follow_writer();
+  [[nodiscard]] bool is_copying() const { return is_replicating_ || is_saving_; }
+  /// StoreReplica::mark; empty for a store that is missing, damaged or converted.
+  [[nodiscard]] std::string document_mark(const std::string& name) const;
   [[nodiscard]] bool is_saved() const { return unsaved_.empty() && !is_saving_; }
   [[nodiscard]] bool is_saved(const std::string& name) const {
     return !unsaved_.contains(name) && !(is_saving_ && last_saved_ == name);
@@ -100,7 +105,6 @@ class StoreFiles {
   [[nodiscard]] bool has_standby() const {
     return !control_.is_shared() && node_.leadership.coordinators().size() > 1;
   }
-  void follow_writer();
   void take_changes(const Value& changes, bool writer_merges);
   void offer(const std::string& name);
   void serve_standby();

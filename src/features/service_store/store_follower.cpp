@@ -70,13 +70,13 @@ struct StoreFollower::Arrival {
 };
 
 StoreFollower::StoreFollower(ClusterContext& node, StoreFiles& files, StorePauses& pauses,
-                             StoreDatabases& databases, IsCurrent is_current)
+                             StoreDatabases& databases, StoreTransfers& transfers, IsCurrent is_current)
     : node_(node),
       files_(files),
       pauses_(pauses),
       databases_(databases),
+      transfers_(transfers),
       is_current_(std::move(is_current)),
-      transfers_(node, files),
       current_at_(node.clock.now()) {
   node.peers.handle(heads_route, std::bind_front(&StoreFollower::serve_heads, this));
   node.peers.handle(merge_route, std::bind_front(&StoreFollower::serve_merge, this));
@@ -119,8 +119,14 @@ void StoreFollower::tick() {
     pass_error_ = "the writer runs an earlier release, which cannot take converted stores; upgrade it";
     return;
   }
-  if (!writer_.empty()) return;
-  writer_ = writer->id;
+  is_pass_due_ = true;
+  begin_pass();
+}
+
+void StoreFollower::begin_pass() {
+  if (is_busy() || !node_.leadership.is_standby()) return;
+  is_pass_due_ = false;
+  writer_ = node_.leadership.coordinators().front();
   pass_began_ = node_.clock.now();
   Value heads = Value::object();
   for (const std::string& name : files_.converted())
@@ -160,7 +166,43 @@ void StoreFollower::next_store() {
     if (pass_began_ && still_follows()) complete_at_ = pass_began_;
   }
   waiting_.clear();
+  is_pass_due_ = false;
+  become_idle();
+}
+
+void StoreFollower::become_idle() {
   writer_.clear();
+  if (is_pass_due_) begin_pass();
+  if (when_idle_) std::exchange(when_idle_, {})();
+}
+
+/// A failure is left to the next pass, which meets and reports it.
+void StoreFollower::save_commit(const std::string& name, const std::string& head, StoreImage changes) {
+  const StoreState* const own = own_state(name);
+  if (is_busy() || !node_.leadership.is_standby() || own == nullptr || own->head != head) return;
+  writer_ = node_.leadership.coordinators().front();
+  const std::string next = changes.state.head;
+  databases_.run_on_folder(
+      [name, head, changes = std::move(changes)](StoreFolder& folder) mutable {
+        return std::move(changes).save(folder, name, head);
+      },
+      [this, name, next](const Result<void>& saved) {
+        if (saved) synced_[name] = next;
+        become_idle();
+      });
+}
+
+std::string StoreFollower::saved_position(const std::string& name) const {
+  if (!files_.is_saved(name)) return {};
+  const StoreState* const own = own_state(name);
+  if (own == nullptr) return files_.document_mark(name);
+  const auto synced = synced_.find(name);
+  return synced != synced_.end() && synced->second == own->head ? own->head : "";
+}
+
+std::string StoreFollower::failure() const {
+  if (!pass_error_.empty() || failures_.empty()) return pass_error_;
+  return failures_.begin()->first + ": " + failures_.begin()->second.why;
 }
 
 void StoreFollower::advance(const std::string& name, const Result<Step>& step) {

@@ -18,7 +18,7 @@ class StoreFollower {
   using IsCurrent = std::function<bool(const std::string& name)>;
 
   StoreFollower(ClusterContext& node, StoreFiles& files, StorePauses& pauses, StoreDatabases& databases,
-                IsCurrent is_current);
+                StoreTransfers& transfers, IsCurrent is_current);
 
   void tick();
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
@@ -26,6 +26,22 @@ class StoreFollower {
   [[nodiscard]] bool is_current(const std::string& node) const;
   /// `done` gets a StoreLag, as of this call or later.
   void report_lag(NodeDone done);
+
+  // For StandbyReceiver.
+
+  /// The head or mark of the store that is on this node's disk; empty if none is known to be.
+  [[nodiscard]] std::string saved_position(const std::string& name) const;
+  [[nodiscard]] bool is_busy() const { return !writer_.empty(); }
+  /// While it `is_busy`. It replaces a job that is still waiting.
+  void when_idle(Job job) { when_idle_ = std::move(job); }
+  /// Unless it `is_busy`: compares and fetches now.
+  void begin_pass();
+  /// Unless it `is_busy`: saves the writer's `changes` since `head`, if the store has that head.
+  void save_commit(const std::string& name, const std::string& head, StoreImage changes);
+  /// Of the last pass; empty if it has had none.
+  [[nodiscard]] std::string failure() const;
+  /// This node's databases have all writes that were confirmed before that time.
+  [[nodiscard]] std::optional<Instant> complete_at() const { return complete_at_; }
 
  private:
   static constexpr PeerRoute heads_route{
@@ -53,6 +69,7 @@ class StoreFollower {
   [[nodiscard]] Value synced_heads() const;
   void compare(const Result<Value>& response);
   void next_store();
+  void become_idle();
   void advance(const std::string& name, const Result<Step>& step);
   void take(const std::string& name, Step step, const std::string& head, Result<StoreImage> image);
   /// Whether some store is not converted.
@@ -74,14 +91,16 @@ class StoreFollower {
   StoreFiles& files_;
   StorePauses& pauses_;
   StoreDatabases& databases_;
+  StoreTransfers& transfers_;
   IsCurrent is_current_;
-  StoreTransfers transfers_;
 
-  std::string writer_;                         // of the pass that is under way
+  std::string writer_;                         // of the pass or commit that is under way
   std::map<std::string, Step> waiting_;        // the rest of that pass
   std::map<std::string, std::string> synced_;  // heads, by store
   std::map<std::string, Failure> failures_;    // by store
   std::string pass_error_;
+  Job when_idle_;
+  bool is_pass_due_ = false;            // after the commit that is being saved
   Instant current_at_;                  // the end of the last pass without a failure
   std::optional<Instant> pass_began_;   // empty if the writer has withheld a store from this pass
   std::optional<Instant> complete_at_;  // the start of the last pass that has copied everything

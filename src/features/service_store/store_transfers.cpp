@@ -31,6 +31,15 @@ std::optional<StoreReplica> StoreTransfers::document(const std::string& name) co
   return own->second;
 }
 
+void StoreTransfers::remember(const std::string& node, const std::string& name, const StoreState& state) {
+  constexpr std::size_t max_bases =
+      3;  // the last one fetched, and those before and after a commit that is on its way
+  std::deque<StoreState>& bases = bases_[{node, name}];
+  std::erase_if(bases, [&state](const StoreState& each) { return each.head == state.head; });
+  bases.push_back(state);
+  if (bases.size() > max_bases) bases.pop_front();
+}
+
 void StoreTransfers::tick() {
   std::erase_if(outgoing_, [this](const auto& each) {
     return node_.clock.now() > each.second.used_at + store_rows_route.timeout;
@@ -67,9 +76,9 @@ void StoreTransfers::serve(const PeerCall& call, NodeDone reply) {
     return reply(fail(Errc::overloaded, "the disk of " + node_.peers.self() + " does not respond in time"));
   outgoing_.erase(node);
   std::optional<std::uint64_t> since;
-  if (const auto base = bases_.find({node, name});
-      base != bases_.end() && !base->second.head.empty() && call.body["head"] == Value(base->second.head))
-    since = base->second.number;
+  if (const auto bases = bases_.find({node, name}); bases != bases_.end())
+    for (const StoreState& base : bases->second)
+      if (!base.head.empty() && call.body["head"] == Value(base.head)) since = base.number;
   auto read = [name, since, own = document(name), file = node_.state.path() / store_database_file(name)] {
     if (own) return image_of_document(name, *own);
     Result<StoreDatabase> database = StoreDatabase::open(file);

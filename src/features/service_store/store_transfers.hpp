@@ -5,6 +5,8 @@
 // Limits:  one image in memory for each coordinator that fetches.
 #pragma once
 
+#include <deque>
+
 #include "service_store/store_files.hpp"
 #include "service_store/store_image.hpp"
 
@@ -21,10 +23,8 @@ class StoreTransfers {
 
   /// The changes since `head` if `node` knows that commit, and otherwise the whole store.
   void fetch(const std::string& node, const std::string& name, const std::string& head, Done done);
-  /// `node` has this state of this node's store, and may fetch the changes since.
-  void remember(const std::string& node, const std::string& name, const StoreState& state) {
-    bases_[{node, name}] = state;
-  }
+  /// `node` has or is about to get this state of this node's store, and may fetch the changes since.
+  void remember(const std::string& node, const std::string& name, const StoreState& state);
   /// This node's replica, if that is not a database yet.
   [[nodiscard]] std::optional<StoreReplica> document(const std::string& name) const;
   [[nodiscard]] bool is_sending() const { return !outgoing_.empty(); }
@@ -43,8 +43,8 @@ class StoreTransfers {
 
   ClusterContext& node_;
   const StoreFiles& files_;
-  std::map<std::string, Outgoing> outgoing_;                         // by node
-  std::map<std::pair<std::string, std::string>, StoreState> bases_;  // by node and store
+  std::map<std::string, Outgoing> outgoing_;                                     // by node
+  std::map<std::pair<std::string, std::string>, std::deque<StoreState>> bases_;  // by node and store
   std::set<std::string> reading_for_;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };

@@ -229,6 +229,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/peer/stores/copy", "-----y"},
     {"POST", "/peer/stores/heads", "-----y"},
     {"POST", "/peer/stores/rows", "-----y"},
+    {"POST", "/peer/stores/confirm", "-----y"},
     {"POST", "/peer/stores/merge", "-----y"},
     {"GET", "/deployments", "---yy-", "deploy review"},
     {"POST", "/deployments", "----y-", "deploy review"},

@@ -143,7 +143,8 @@ def remove_a_person_and_restore_an_earlier_backup(company, ledger):
         at_risk = set(items.values()) - backed_up
         assert "Changes made after the backup are lost" in company.enter("p2p_admin restore state.tar.gz", on=first)
         company.enter("systemctl start p2p-admin@coordinator", on=first)
-        company.enter("p2p_admin coordinators recover --yes || test $? = 7", on=first)   # 7: a machine has not reconnected yet
+        # 7: a machine has not reconnected yet
+        company.enter("p2p_admin coordinators recover --yes --accept data || test $? = 7", on=first)
     assert re.search("may be outdated.*stores", company.enter("p2p_admin status"))
     ledger.reported_lost["items"] = at_risk - ledger.finished_items()
     say(f"the restore has lost {len(ledger.reported_lost['items'])} items, all confirmed after the backup began")

@@ -46,14 +46,31 @@ Content content_in(const Value& response) {
   return response["value"].is_null() ? Content() : response["value"].as_int();
 }
 
+/// The writer's process and its standby. Empty unless a running writer has one, and does not report that it lacks writes.
+std::pair<std::string, std::string> writer_and_standby(const Cluster& cluster) {
+  const Machine* const writer = cluster.writer();
+  if (writer == nullptr || writer->roster.coordinators.size() != 2 ||
+      writer->node->context.leadership.store().is_shared())
+    return {};
+  for (const FeatureProblem& problem : writer->node->problems())
+    if (problem.reason.contains("lacks confirmed writes")) return {};
+  return {writer->node->context.facts.instance, writer->roster.coordinators.back()};
+}
+
 }  // namespace
 
 /// Keeps other requests away from its key. If it is destroyed without a response, its node has ended.
 class Clients::OpenRequest {
  public:
-  OpenRequest(Clients& clients, std::string machine, StoreKey key, std::optional<Ledger::Write> write)
-      : clients_(clients), machine_(std::move(machine)), key_(std::move(key)), write_(write) {
+  OpenRequest(Clients& clients, const Cluster& cluster, std::string machine, StoreKey key,
+              std::optional<Ledger::Write> write)
+      : clients_(clients),
+        cluster_(cluster),
+        machine_(std::move(machine)),
+        key_(std::move(key)),
+        write_(write) {
     clients_.busy_keys_.insert(key_);
+    if (write_) coordinators_ = writer_and_standby(cluster);
   }
   OpenRequest(const OpenRequest&) = delete;
   OpenRequest& operator=(const OpenRequest&) = delete;
@@ -73,10 +90,11 @@ class Clients::OpenRequest {
   }
 
  private:
-  void end_write(const Ledger::Write& write, const Result<Value>& response) const {
+  void end_write(Ledger::Write write, const Result<Value>& response) const {
     std::string outcome = "was refused";
     if (response) {
       outcome = "was confirmed";
+      if (writer_and_standby(cluster_) == coordinators_) write.standby = coordinators_.second;
       clients_.ledger_.confirm(key_, write);
     } else if (is_outcome_unknown(response.error())) {
       outcome = "had an unknown outcome";
@@ -88,9 +106,11 @@ class Clients::OpenRequest {
   }
 
   Clients& clients_;
+  const Cluster& cluster_;
   const std::string machine_;
   const StoreKey key_;
   const std::optional<Ledger::Write> write_;
+  std::pair<std::string, std::string> coordinators_;  // when the write was sent
   bool has_ended_ = false;
 };
 
@@ -107,7 +127,10 @@ void Clients::install(Node& node) {
   auto& context = node.keep<ServiceStoreContext>(ServiceStoreContext{
       node.context, [](std::string_view service) { return std::optional<std::string>(service); },
       [](std::string_view) { return true; }, deployed.placements, deployed.store_problems});
-  node.add(install_service_store(context, methods, node.loop.make_work_queue()).value());
+  Providing<StoreRecovery> installed =
+      install_service_store(context, methods, node.loop.make_work_queue()).value();
+  recoveries_[node.machine.id] = &installed.provided;
+  node.add(std::move(installed.feature));
   methods_[node.machine.id] = &methods;
 }
 
@@ -147,7 +170,7 @@ void Clients::send_one(Cluster& cluster) {
     write = {std::nullopt, history_.clock.now()};
   }
   call(machine, method, key, std::move(params),
-       [request = std::make_unique<OpenRequest>(*this, machine.id, key, write)](
+       [request = std::make_unique<OpenRequest>(*this, cluster, machine.id, key, write)](
            const Result<Value>& response) { request->end(response); });
 }
 

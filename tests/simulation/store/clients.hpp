@@ -5,6 +5,7 @@
 #include <set>
 
 #include "bridge/node_methods.hpp"
+#include "feature/store_recovery.hpp"
 #include "testing/cluster/cluster.hpp"
 #include "tests/simulation/store/ledger.hpp"
 
@@ -22,6 +23,11 @@ class Clients {
   /// Reads all keys on that machine, and waits for the responses. None if a read has failed.
   [[nodiscard]] std::optional<SavedStores> read_all(Cluster& cluster, const Machine& machine);
 
+  /// What `coordinators recover` would refuse on that machine, whose node must be running.
+  [[nodiscard]] Risks recovery_risks(const Machine& machine) const {
+    return recoveries_.at(machine.id)->recovery_risks();
+  }
+
   [[nodiscard]] static std::vector<StoreKey> all_keys();
 
   bool is_active = false;
@@ -35,7 +41,8 @@ class Clients {
 
   Ledger& ledger_;
   History& history_;
-  std::map<std::string, const NodeMethods*> methods_;  // by machine; valid while its node runs
+  std::map<std::string, const NodeMethods*> methods_;       // by machine; valid while its node runs
+  std::map<std::string, const StoreRecovery*> recoveries_;  // likewise
   std::set<StoreKey> busy_keys_;
 };
 

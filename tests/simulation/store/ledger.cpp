@@ -52,6 +52,15 @@ void Ledger::go_back(const SavedStores& writers, const SavedStores& standbys) {
   }
 }
 
+void Ledger::recover(const std::string& survivor, const SavedStores& saved) {
+  for (auto& [key, entry] : entries_) {
+    if (entry.confirmed.standby == survivor)
+      history_.count("a recovery kept a write that the standby had confirmed");
+    else if (!has_write(saved, key, entry.confirmed))
+      entry.promise = Promise::none;
+  }
+}
+
 void Ledger::settle(const StoreKey& key, const Content& found,
                     const std::set<std::pair<std::string, Content>>& superseded) {
   check_read(key, found);

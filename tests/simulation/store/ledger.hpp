@@ -15,6 +15,8 @@ class Ledger {
     Instant sent_at{};
     /// All puts of higher numbers were sent after this write was confirmed.
     std::int64_t confirmed_after = 0;
+    /// The standby that must have it, because the writer has confirmed it without reporting otherwise.
+    std::string standby{};
   };
 
   explicit Ledger(History& history) : history_(history) {}
@@ -26,6 +28,8 @@ class Ledger {
 
   /// The writer continues from `writers`, and a standby will return with `standbys`.
   void go_back(const SavedStores& writers, const SavedStores& standbys);
+  /// `survivor` continues from `saved`, after a warning that it may lack writes.
+  void recover(const std::string& survivor, const SavedStores& saved);
   /// Once the cluster has settled: checks what has become of the key, and takes that as its last confirmed write.
   void settle(const StoreKey& key, const Content& found,
               const std::set<std::pair<std::string, Content>>& superseded);

@@ -5,7 +5,9 @@
 // 1. A read gives the last confirmed write, or one whose outcome was reported as unknown. A refused write has no effect.
 // 2. After the writer has gone back in time, a confirmed write that its own disk still has survives.
 // 3. One that only the standby has survives too, or is in a file of the folder `superseded`.
-// 4. When the faults end, every node reaches the stores, all coordinators have the same on disk, and no problem remains.
+// 4. A recovery that needs no acceptance loses no confirmed write. Any other keeps those that a writer has confirmed without
+//    reporting that its standby lacks them.
+// 5. When the faults end, every node reaches the stores, all coordinators have the same on disk, and no problem remains.
 #include "testing/cluster/seeds.hpp"
 #include "tests/simulation/store/story.hpp"
 
@@ -19,6 +21,9 @@ int main(int count, char** arguments) {
                      "a power cut lost data that was not synced", "the stores left etcd",
                      "documents were converted", "the writer was restored",
                      "the writer lost the files of a store", "a coordinator recovered alone",
+                     "a recovery needed no acceptance",
+                     "a recovery kept a write that the standby had confirmed",
+                     "a writer that had stopped ran again behind a broken network",
                      "the standby returned a write", "a write was reported as superseded"},
       .least_seeds = 40};
   return p2p::sim::run_seeds(simulation, {arguments, static_cast<std::size_t>(count)});

@@ -123,7 +123,9 @@ void StoreStory::finish_upgrade() {
 
 void StoreStory::go_back_in_time() {
   Machine& victim = choose_victim();
-  if (dice_.one_in(2) && backups_.contains(victim.id))
+  if (cluster_.coordinators().size() == 2 && dice_.one_in(4))
+    recover();
+  else if (dice_.one_in(2) && backups_.contains(victim.id))
     restore(victim);
   else if (dice_.one_in(2))
     lose_store(victim);
@@ -173,6 +175,7 @@ void StoreStory::recover() {
   std::erase(lost, &survivor);
   absent_ = nullptr;
   cluster_.start(survivor);
+  if (!uses_etcd() && dice_.one_in(2)) hand_over(*lost.front());
   for (const auto deadline = history_.clock.now() + 10s;
        history_.clock.now() < deadline && !history_.has_failed();) {
     for (Machine* each : lost)
@@ -180,9 +183,27 @@ void StoreStory::recover() {
     cluster_.advance(1s);
   }
   cluster_.start(survivor);
-  ledger_.go_back(saved_stores(survivor.disk.image_after_power_cut()), {});
+  if (clients_.recovery_risks(survivor).empty())
+    history_.count("a recovery needed no acceptance");
+  else
+    ledger_.recover(survivor.id, saved_stores(survivor.disk.image_after_power_cut()));
   cluster_.recover(survivor);
   history_.count("a coordinator recovered alone");
+}
+
+/// The writer stops in good order. It may then start again where the standby does not notice it.
+void StoreStory::hand_over(Machine& writer) {
+  clients_.is_active = true;
+  if (dice_.one_in(2)) cluster_.advance(20s);  // the faults end
+  cluster_.stop(writer);
+  cluster_.advance(3s);
+  if (dice_.one_in(2)) return;
+  if (!dice_.one_in(3)) cluster_.isolate(writer);
+  cluster_.start(writer);
+  cluster_.advance(dice_.between(2s, 10s));
+  cluster_.isolate(writer);
+  cluster_.advance(dice_.one_in(4) ? 70s : 20s);
+  history_.count("a writer that had stopped ran again behind a broken network");
 }
 
 // ---------------------------------------------------------------- the end of a round

@@ -33,6 +33,7 @@ class StoreStory {
   void restore(Machine& victim);
   void lose_store(Machine& victim);
   void recover();
+  void hand_over(Machine& writer);
   void note_loss_on(const Machine& victim);
 
   void settle();

@@ -104,6 +104,7 @@ ROUTES = [
     ("POST", "/peer/stores/copy", "node"),
     ("POST", "/peer/stores/heads", "node"),
     ("POST", "/peer/stores/rows", "node"),
+    ("POST", "/peer/stores/confirm", "node"),
     ("POST", "/peer/stores/merge", "node"),
     ("GET", "/deployments", "operator"),
     ("POST", "/deployments", "admin"),

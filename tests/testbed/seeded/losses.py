@@ -1,6 +1,7 @@
 """Decides whether the loss of an acknowledged change is acceptable. It is only if the product has reported it:
 
 * A change that no surviving coordinator had requires a warning from the restore or `recover` that lost it.
+  `recover` must also have refused at first.
 * A change that one of them had may only give way to a later one. It must then be in superseded/, and `status` must say so.
 * A variable that they had only on trial may be undone. `status` must then say that a machine keeps a lost change.
 
@@ -61,6 +62,10 @@ class Recovery:
     def only_on_standby(self) -> set[str]:
         return self.on_survivors - self.in_backup if self.kind == "restore" else set()
 
+    @property
+    def was_refused(self) -> bool:
+        return "repeat with --accept data" in self.printed
+
     def may_lose(self, mark: str | None) -> bool:
         """A copy of a variable on trial does not preserve it:
 
@@ -73,7 +78,7 @@ class Recovery:
     def has_warned(self) -> bool:
         status = "\n".join(self.status)
         if self.kind == "recover":
-            return all("may be outdated" in text for text in (self.printed, status))
+            return self.was_refused and all("may be outdated" in text for text in (self.printed, status))
         return "after the backup are lost" in self.printed if self.printed else "paused by a restore" in status
 
 

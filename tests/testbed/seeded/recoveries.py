@@ -88,7 +88,8 @@ def recover(stage: Stage, chance: Random, outdated: bool = False) -> None:
     stage.phase(1)
 
     def is_alone() -> bool:
-        recovery.printed += survivor.tool(survivor.program, "coordinators", "recover", "--yes")[1]
+        accept = ("--accept", "data") if recovery.was_refused else ()
+        recovery.printed += survivor.tool(survivor.program, "coordinators", "recover", "--yes", *accept)[1]
         return list(survivor.rows("/cluster/coordinators", "coordinators")) == [survivor.name]
     until(slowly(is_alone), lambda: f"{survivor.name} recovers: {recovery.printed}", 90)
     span.close()

@@ -320,7 +320,7 @@ constexpr ProblemType all[]{
      .remedy = "Check the coordinators, and the node's connection to them."},
     {.code = store_failing, .name = "store_failing", .kind = "store", .is_of_cluster = true, .subject = "{0}",
      .text = "{0}",
-     .meaning = "A coordinator cannot save or copy the stores.", .remedy = remedy_check_coordinators},
+     .meaning = "A coordinator cannot save or copy the stores, or the writer has confirmed writes that its standby lacks.", .remedy = remedy_check_coordinators},
     {.code = store_nearly_full, .name = "store_nearly_full", .kind = "store", .is_warning = true, .is_of_cluster = true,
      .names = &ProblemScope::service, .subject = "the store of {0} is nearly full",
      .text = "the store of {0} is nearly full: {1}",

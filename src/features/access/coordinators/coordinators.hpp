@@ -19,6 +19,8 @@
 #include "access/users/access_control.hpp"
 #include "etcd/etcd_store.hpp"
 #include "feature/feature.hpp"
+#include "feature/provided.hpp"
+#include "feature/store_recovery.hpp"
 #include "model/problems/problem.hpp"
 
 namespace p2p {
@@ -47,6 +49,7 @@ class Coordinators {
     AccessControl& control;
     Enrolment* enrolment;  ///< these two are null on a worker
     EtcdStore* etcd;
+    const Provided<StoreRecovery>& stores;
     std::function<void(const std::string& why)>
         exit;  ///< stops the node, and tells systemd not to restart it
   };
@@ -67,8 +70,9 @@ class Coordinators {
   [[nodiscard]] Result<void> check_removal(const std::string& node_id) const;
   /// On the writer of three or more: lets another one take over, unless `from` names a writer that was replaced already.
   [[nodiscard]] Result<HandoverResponse> hand_over(const std::optional<std::string>& from = {});
-  /// Makes this node the only coordinator. conflict while the cluster has a writer.
-  void recover(bool pauses_schedules, AccessDone<RecoveryResponse> done, const Preview& preview = {});
+  /// Makes this node the only coordinator. conflict while the cluster has a writer, and for a risk that is not accepted.
+  void recover(const RecoveryRequest& request, AccessDone<RecoveryResponse> done,
+               const Preview& preview = {});
   /// Empty unless this node has a RecoveryNotice.
   [[nodiscard]] std::string recovery_warning() const;
   [[nodiscard]] Result<RecoveryDismissal> dismiss_recovery_warning(const Preview& preview = {});
@@ -92,11 +96,13 @@ class Coordinators {
                         std::vector<std::string> failed, Job done);
   void update_addresses();
   [[nodiscard]] Result<void> check_recovery() const;
+  [[nodiscard]] bool may_lack_writes() const { return !parts_.stores->recovery_risks().empty(); }
   [[nodiscard]] Result<void> mark_recovery(bool pauses_schedules);
   [[nodiscard]] Result<void> take_over(AccessTable& table) const;
   [[nodiscard]] Result<RecoveryResponse> preview_recovery(bool pauses_schedules,
                                                           Differences& differences) const;
-  void replace_others(bool pauses_schedules, AccessDone<RecoveryResponse> done, const Preview& preview);
+  void replace_others(const RecoveryRequest& request, AccessDone<RecoveryResponse> done,
+                      const Preview& preview);
   [[nodiscard]] std::vector<std::string> voters() const;
   [[nodiscard]] bool has_majority() const;
   [[nodiscard]] std::optional<QuorumReport> quorum() const;

@@ -132,21 +132,22 @@ Result<void> Coordinators::check_recovery() const {
 }
 
 /// The others may have newer tables, or a majority that this node is cut off from.
-void Coordinators::recover(bool pauses_schedules, AccessDone<RecoveryResponse> done, const Preview& preview) {
+void Coordinators::recover(const RecoveryRequest& request, AccessDone<RecoveryResponse> done,
+                           const Preview& preview) {
   with_majority_.clear();
   // After a start or a failure, it takes a few seconds to know that no majority forms.
   if (is_shared() && !parts_.etcd->has_majority() && !parts_.etcd->is_down()) {
     parts_.node.loop.post_at(parts_.node.clock.now() + std::chrono::milliseconds(250),
-                             [this, pauses_schedules, preview, done = std::move(done)]() mutable {
-                               recover(pauses_schedules, std::move(done), preview);
+                             [this, request, preview, done = std::move(done)]() mutable {
+                               recover(request, std::move(done), preview);
                              });
     return;
   }
   if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
-  if (!is_shared()) return replace_others(pauses_schedules, std::move(done), preview);
-  ask_all(parts_.node.peers, partners(), [this, pauses_schedules, preview, done = std::move(done)]() mutable {
+  if (!is_shared()) return replace_others(request, std::move(done), preview);
+  ask_all(parts_.node.peers, partners(), [this, request, preview, done = std::move(done)]() mutable {
     if (auto possible = check_recovery(); !possible) return done(fail(std::move(possible.error())));
-    replace_others(pauses_schedules, std::move(done), preview);
+    replace_others(request, std::move(done), preview);
   });
 }
 
@@ -168,7 +169,9 @@ Result<RecoveryDismissal> Coordinators::dismiss_recovery_warning(const Preview& 
 /// scheduler drops its mark once it has caught up with a writer.
 Result<void> Coordinators::mark_recovery(bool pauses_schedules) {
   NodeContext& node = parts_.node;
-  if (auto saved = recovery_.save(parts_.store.table()->roster.term, node.clock.wall()); !saved) return saved;
+  if (auto saved = recovery_.save(parts_.store.table()->roster.term, node.clock.wall(), may_lack_writes());
+      !saved)
+    return saved;
   if (!pauses_schedules) return {};
   return node.state.write(restore_mark_file, fmt::format("{}{}", recovery_mark_prefix, node.random.next()));
 }
@@ -195,16 +198,23 @@ Result<RecoveryResponse> Coordinators::preview_recovery(bool pauses_schedules,
       !possible)
     return fail(possible.error());
   if (pauses_schedules) differences.add("all schedules", "paused", Value(), true);
-  return RecoveryResponse{
-      self, node.leadership.other_coordinators(), {}, outdated_copy_text(self), pauses_schedules};
+  return RecoveryResponse{self,
+                          node.leadership.other_coordinators(),
+                          {},
+                          outdated_copy_text(self, may_lack_writes()),
+                          pauses_schedules};
 }
 
-void Coordinators::replace_others(bool pauses_schedules, AccessDone<RecoveryResponse> done,
+void Coordinators::replace_others(const RecoveryRequest& request, AccessDone<RecoveryResponse> done,
                                   const Preview& preview) {
+  if (auto allowed = request.accept.check(parts_.stores->recovery_risks()); !allowed)
+    return done(fail(allowed.error()));
+  const bool pauses_schedules = request.pauses_schedules;
   if (preview) return done(preview_recovery(pauses_schedules, *preview));
   NodeContext& node = parts_.node;
   const std::string& self = node.facts.node_id;
   const std::vector<std::string> others = node.leadership.other_coordinators();
+  const std::string warning = outdated_copy_text(self, may_lack_writes());
   const bool was_shared = is_shared();
   if (auto raised = raise_generation(node.state, node.clock.wall()); !raised)
     return done(fail(raised.error()));
@@ -221,7 +231,7 @@ void Coordinators::replace_others(bool pauses_schedules, AccessDone<RecoveryResp
                   "the deployments could not be given a new version: {}; if a removed coordinator has "
                   "changed them, check them with: p2p_admin deploy ls",
                   issued.error().message());
-  parts_.control.rotate_key(KeyRotationRequest::Key::gossip, [self, others, pauses_schedules,
+  parts_.control.rotate_key(KeyRotationRequest::Key::gossip, [self, others, warning, pauses_schedules,
                                                               done = std::move(done)](
                                                                  Result<AccessChange> rotated) mutable {
     if (!rotated)
@@ -231,7 +241,7 @@ void Coordinators::replace_others(bool pauses_schedules, AccessDone<RecoveryResp
               "{} is the writer, but the gossip key is still known to {}; run: p2p_admin keys rotate gossip",
               self, fmt::join(others, ", ")))));
     for (const std::string& other : others) std::erase(rotated->confirmations.unreachable, other);
-    done(RecoveryResponse{self, others, rotated->confirmations, outdated_copy_text(self), pauses_schedules});
+    done(RecoveryResponse{self, others, rotated->confirmations, warning, pauses_schedules});
   });
 }
 

@@ -38,7 +38,7 @@ void recover_coordinator(Coordinators* coordinators,
                          const RouteChange<RecoveryRequest, RecoveryResponse>& change) {
   change.call().event.params = to_request(change.body());
   const Preview preview = preview_of(change.call());
-  coordinators->recover(change.body().pauses_schedules, ending(change, preview), preview);
+  coordinators->recover(change.body(), ending(change, preview), preview);
 }
 
 void dismiss_recovery(Coordinators* coordinators, const RouteChange<NoBody, RecoveryDismissal>& change) {

@@ -11,8 +11,8 @@
 
 namespace p2p {
 
-/// What the copy of the coordinator `node_id` may lack.
-[[nodiscard]] std::string outdated_copy_text(const std::string& node_id);
+/// What the copy of the coordinator `node_id` may lack. `may_lack_writes`: to stores too.
+[[nodiscard]] std::string outdated_copy_text(const std::string& node_id, bool may_lack_writes);
 
 class RecoveryNotice {
  public:
@@ -21,7 +21,7 @@ class RecoveryNotice {
   explicit RecoveryNotice(const StateDir& state);
 
   /// Call it before the recovery. The notice counts only once the roster has a later term than `term`.
-  [[nodiscard]] Result<void> save(std::uint64_t term, WallTime now);
+  [[nodiscard]] Result<void> save(std::uint64_t term, WallTime now, bool may_lack_writes);
   [[nodiscard]] Result<void> dismiss() { return write(Value::object()); }
   /// Empty if there is nothing to report.
   [[nodiscard]] std::string text(const std::string& node_id, std::uint64_t term, WallTime now) const;
@@ -33,6 +33,7 @@ class RecoveryNotice {
   const StateDir& state_;
   std::uint64_t term_before_ = 0;
   std::optional<WallTime> recovered_at_;
+  bool may_lack_writes_ = true;
 };
 
 }  // namespace p2p

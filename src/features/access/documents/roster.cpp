@@ -37,8 +37,11 @@ constexpr std::array handover_request_fields{
 
 constexpr std::array handover_response_fields{field<&HandoverResponse::previous>("previous")};
 
-constexpr std::array recovery_request_fields{field<&RecoveryRequest::pauses_schedules>(
-    "pause_schedules", "Pause all schedules before any of them can start.")};
+constexpr std::array recovery_request_fields{
+    field<&RecoveryRequest::pauses_schedules>("pause_schedules",
+                                              "Pause all schedules before any of them can start."),
+    field<&RecoveryRequest::accept>("accept", "`data` accepts that confirmed writes to stores may be lost.")
+        .omit_empty()};
 
 constexpr std::array recovery_response_fields{
     field<&RecoveryResponse::writer>("writer"), field<&RecoveryResponse::removed>("removed"),

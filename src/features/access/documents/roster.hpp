@@ -7,6 +7,7 @@
 
 #include "fleet/replicated_table.hpp"
 #include "model/documents/document.hpp"
+#include "model/risk.hpp"
 
 namespace p2p {
 
@@ -44,6 +45,7 @@ struct HandoverResponse {
 
 struct RecoveryRequest {
   bool pauses_schedules = false;
+  Acceptance accept{};
   static const DocumentType document;
 };
 

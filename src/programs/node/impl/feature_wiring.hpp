@@ -34,11 +34,12 @@ struct FeatureWiring {
   Provided<Maintenance> maintenance;
   Provided<NodeDrain> drain;
   Provided<StoreProblems> store_problems;
+  Provided<StoreRecovery> store_recovery;
   Provided<JobSubmitter> jobs;
   Provided<ReleaseTasks> release_tasks;
   Provided<NotificationSink> notifications;
 
-  AccessContext for_access{node, vars, placements, maintenance, jobs};
+  AccessContext for_access{node, vars, placements, maintenance, jobs, store_recovery};
   ControlContext for_control{node, inventory, maintenance, drain};
   DataArchiveContext for_data_archive{node, placements, maintenance, deployed_data};
   DeployContext for_deploy{cluster,       node.config,          node.view,    node.services,

@@ -109,8 +109,9 @@ Result<void> P2PAdminSystem::Parts::install_features() {
       [&] {
         // NOLINTNEXTLINE(bugprone-unchecked-optional-access): it is made before the services
         const auto use_sizes = [this](StoreSizeReader sizes) { inherited->connect_stores(std::move(sizes)); };
-        return install_service_store(wiring->for_service_store, node_methods,
-                                     std::make_unique<WorkThread>("stores"), key_hooks, use_sizes);
+        return provide(wiring->store_recovery,
+                       install_service_store(wiring->for_service_store, node_methods,
+                                             std::make_unique<WorkThread>("stores"), key_hooks, use_sizes));
       },
       [&] { return provide(wiring->fact_source, install_facts(*context)); },
       [&] { return install_history(*context); },

@@ -7,6 +7,7 @@
 #include "base/interrupted.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
+#include "cli/connection/absent_nodes.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/removal_plan.hpp"
 #include "cli/output/cells.hpp"
@@ -17,6 +18,7 @@
 #include "cli/output/lists.hpp"
 #include "cli/output/one_row.hpp"
 #include "cli/output/quorum_text.hpp"
+#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -158,6 +160,13 @@ Result<std::string> connected_coordinator(NodeSession& session, const Array& row
               Value{{"hint", "choose the coordinator that is to remain: --coord HOST:PORT"}});
 }
 
+/// Such a node does not refuse a recovery that may lose writes to stores.
+bool is_earlier_survivor(NodeSession& session, const std::string& id) {
+  return std::ranges::any_of(readable_node_rows(session.client()), [&id](const NodeRow& row) {
+    return row.id == id && row.level() < safe_defaults_level;
+  });
+}
+
 Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession& session) {
   const Result<Value> document = fetch_coordinators(session);
   if (!document) return fail(document.error());
@@ -196,14 +205,19 @@ Result<int> recover_writer(const Invocation& args, CliContext& cli, NodeSession&
       "{} will become the writer, {} will be removed from the cluster, and unused join and claim tokens will "
       "stop working",
       *survivor, cell_text(others));
-  cli.terminal.err("warning: " + outdated_copy_text(*survivor) +
+  cli.terminal.err("warning: " + outdated_copy_text(*survivor, is_earlier_survivor(session, *survivor)) +
                    (pauses ? "\n" : "; --pause-schedules pauses all schedules\n"));
-  const Value request{{"pause_schedules", pauses}};
-  if (args.has("dry-run"))
-    return report_dry_run(cli, session.client().post(dry_run_target("/admin/coordinators/recover"), request));
+  const std::string route = "/admin/coordinators/recover";
+  RiskConsent consent(args, cli, session.client());
+  const RiskConsent::Send send = [&](const Acceptance& accepted) {
+    Value request{{"pause_schedules", pauses}};
+    if (!accepted.empty()) request.set("accept", accepted.to_value());
+    session.client().set_timeout(session.timeout());
+    return session.client().post(args.has("dry-run") ? dry_run_target(route) : route, request);
+  };
+  if (args.has("dry-run")) return report_dry_run(cli, consent.send(send));
   if (auto agreed = confirm_risk(args, cli, session.client(), effect); !agreed) return fail(agreed.error());
-  session.client().set_timeout(session.timeout());
-  const Result<Value> recovered = session.client().post("/admin/coordinators/recover", request);
+  const Result<Value> recovered = consent.send(send);
   if (!recovered) return fail(recovered.error());
   const int status = report_change(cli, *recovered,
                                    fmt::format("{} is the writer, and {} {} removed", *survivor,
@@ -272,13 +286,18 @@ Command coordinators_command() {
       .run = &connected<recover_writer>,
       .options = {{.names = "--pause-schedules",
                    .purpose = "pause all schedules, since they may be outdated"},
+                  accept_option,
                   dry_run_option},
       .option_sets = request_options | confirmation_options,
-      .examples = {"p2p_admin coordinators recover", "p2p_admin coordinators recover --pause-schedules"},
+      .examples = {"p2p_admin coordinators recover",
+                   "p2p_admin coordinators recover --pause-schedules --accept data"},
       .description =
           "Makes the connected coordinator the writer, and removes all others from the cluster. If one of "
           "them starts again, it hands over its "
           "changes to users and revocations, and exits. Unused join and claim tokens stop working.\n"
+          "It needs --accept data, because confirmed writes to stores may be lost, unless the writer of two "
+          "coordinators was "
+          "stopped in good order within the last minute.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   const Command dismiss{.name = "dismiss",
                         .purpose = "end the warning that `status` shows after a recovery",
