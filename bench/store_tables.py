@@ -1,8 +1,8 @@
 """Conditional writes and reads of 100 bytes in a service's store, in turns with the same requests to etcd. It needs root.
 
-A Python service on a worker uses the store. One coordinator is compared with one etcd member on the same disk, and three with
-their own etcd, at the writer. etcd is asked as a node asks it, with JSON on its Unix socket; its gRPC API is faster. Each write
-in flight has its own key. The machines are network namespaces that share cores and disk."""
+A Python service on a worker uses the store. One coordinator, also with a standby, is compared with one etcd member on the
+same disk, and three with their own etcd, at the writer. etcd is asked as a node asks it, with JSON on its Unix socket; its gRPC
+API is faster. Each write in flight has its own key. The machines are network namespaces that share cores and disk."""
 import asyncio
 import base64
 import contextlib
@@ -81,14 +81,15 @@ def single_etcd(place: pathlib.Path) -> Iterator[None]:
         yield
 
 
-def add_coordinators(first: Any, *others: Any) -> None:
-    for machine in others:
-        token = first.run("token", "join", "--coordinator", "-q").strip()
-        machine.start("coordinator", "--coord", first.at, "--join-token", token)
+def add_coordinator(first: Any, machine: Any) -> None:
+    token = first.run("token", "join", "--coordinator", "-q").strip()
+    machine.start("coordinator", "--coord", first.at, "--join-token", token)
 
+
+def wait_for_three_votes(first: Any) -> None:
     def all_vote() -> bool:
         quorum = json.loads(first.ran("coordinators", "-o", "json").stdout or "{}").get("quorum", {})
-        return (quorum.get("state"), quorum.get("voters")) == ("ok", 1 + len(others))
+        return (quorum.get("state"), quorum.get("voters")) == ("ok", 3)
     wait_until("the coordinators to vote", all_vote, 180, 0.5)
 
 
@@ -126,7 +127,11 @@ def store_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
         print(f"\nthe store of a service: medians of {rounds} rounds; 95% full is {keys:,} keys with 620 bytes")
         with single_etcd(place):
             one = compare("one coordinator", net, rounds)
-        add_coordinators(first, net["ctl2"], net["ctl3"])
+            add_coordinator(first, net["ctl2"])
+            wait_until("the standby's copy", (net["ctl2"].state / f"stores/{FULL}.json").exists, 180, 0.5)
+            two = compare("with a standby", net, rounds)
+        add_coordinator(first, net["ctl3"])
+        wait_for_three_votes(first)
         with contextlib.chdir(next(first.state.glob("etcd/*/run"))):   # the socket's whole path is too long
             three = compare("three coordinators", net, rounds)
     goals = [goal(f"time for {text}", value, bound, "x") for text, value, bound in (
@@ -138,4 +143,4 @@ def store_tables(place: pathlib.Path, full: bool) -> list[dict[str, Any]]:
         ("reads, relative to one etcd member", one["reads"]["ratio"], 1),
         ("writes with three coordinators, relative to their etcd", three["writes"]["ratio"], 1 / 0.7),
         ("reads with three coordinators, relative to their etcd", three["reads"]["ratio"], 1))]
-    return [{"case": "store", "one coordinator": one, "three coordinators": three, "goals": goals}]
+    return [{"case": "store", "one coordinator": one, "with a standby": two, "three coordinators": three, "goals": goals}]
