@@ -34,6 +34,9 @@ class Placements {
   /// Whether a deployment has installed the folder on this node.
   [[nodiscard]] virtual bool has_installed(const std::string& folder) const = 0;
 
+  /// Whether no deployment of this cluster has replaced or removed the copies that a former cluster has left running.
+  [[nodiscard]] virtual bool keeps_inherited(std::string_view /*folder*/) const { return false; }
+
   /// Whether it is deployed with a number of copies.
   [[nodiscard]] virtual bool has_number(std::string_view folder) const = 0;
   /// The result tells whether a folder may have had an epoch at any time before this call.

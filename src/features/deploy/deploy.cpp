@@ -268,7 +268,7 @@ class DeployFeature final : public Feature {
         running_packages_(node, keeper_),
         replicas_(node, store, versions_.fetches()),
         table_(node),
-        data_ledger_(node, table_, data_),
+        data_ledger_(node, table_, data_, keeper_),
         fleet_(node, table_, keeper_, data_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
         data_lookup_(node, table_, fleet_, store),

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "deploy/changes/copy_changes.hpp"
+#include "deploy/changes/deployment_changes.hpp"
 #include "tests/simulation/services/deployer.hpp"
 #include "tests/simulation/services/drains.hpp"
 #include "tests/simulation/services/faults.hpp"
@@ -23,14 +24,19 @@ class StatefulStory {
 
   void play() {
     for (const auto chapter :
-         {&StatefulStory::set_up, &StatefulStory::cause_events, &StatefulStory::lose_power,
-          &StatefulStory::lose_disk, &StatefulStory::lose_machine})
+         {&StatefulStory::set_up, &StatefulStory::cause_events, &StatefulStory::add_empty_copy,
+          &StatefulStory::lose_power, &StatefulStory::lose_disk, &StatefulStory::lose_machine})
       if (!has_failed()) (this->*chapter)();
   }
 
  private:
   [[nodiscard]] bool has_failed() const { return world_.history.has_failed(); }
   [[nodiscard]] Machine& home() const { return world_.cluster.machine(*world_.homes.begin()); }
+  [[nodiscard]] Machine& worker_without_data() {
+    const std::vector<Machine*> workers = world_.workers();
+    return **std::ranges::find_if(workers,
+                                  [&](const Machine* each) { return !world_.homes.contains(each->id); });
+  }
 
   void step() {
     world_.step();
@@ -139,6 +145,33 @@ class StatefulStory {
     settle("the cluster does not settle");
   }
 
+  /// The request accepts every risk but `data`. It selects another machine, instead of the holders or beside them.
+  void add_empty_copy() {
+    const Host* const writer = world_.writer();
+    if (writer == nullptr) return world_.history.fail("there is no writer");
+    const PackedVersion packed = pack_version(deployer_.workload, world_.runtime, {.number = 1'000});
+    const PackageStore packages(writer->node.context.state.directory("packages").value());
+    packages.add(packed.hash, 0, packed.archive, packed.archive.size()).value();
+    DeploymentRequest request{.service = vault,
+                              .package = packed.hash,
+                              .select = {.nodes = {worker_without_data().id}},
+                              .service_toml = packed.service_toml};
+    if (world_.cluster.dice.one_in(2))
+      std::ranges::copy(world_.homes, std::back_inserter(request.select.nodes));
+    if (deployer_.workload.copies > 0) request.copies = WantedCopies{request.select.nodes.size()};
+    request.accept.add(Risk::Kind::removal);
+    request.accept.add(Risk::Kind::outage);
+    Reply<DeploymentPage> reply;
+    writer->changes().deploy(request, {}, administrator(), reply.from(writer->node.machine));
+    while (reply.is_awaited() && !has_failed()) {
+      step();
+      const auto page = reply.take();
+      if (page && *page) world_.history.fail("a plan starts a copy empty, although its data exists");
+      if (page && !*page && !refused_risks(page->error()).empty())
+        world_.history.count("an empty copy was refused");
+    }
+  }
+
   void lose_power() {
     switch_off(home());
     pass(seed_ % 8 == 1 ? 60min : 2min);
@@ -166,9 +199,7 @@ class StatefulStory {
 
   void lose_machine() {
     Machine& former = home();
-    const std::vector<Machine*> workers = world_.workers();
-    Machine& next = **std::ranges::find_if(
-        workers, [&](const Machine* each) { return !world_.homes.contains(each->id); });
+    Machine& next = worker_without_data();
     switch_off(former);
     pass(30s);
     world_.history.note("> move the copy from " + former.id + " to " + next.id);
@@ -206,7 +237,7 @@ Simulation stateful_simulation() {
       .play = [](std::uint64_t seed, History& history) { StatefulStory(seed, history).play(); },
       .situations = {"a copy lacked its data", "a loss was accepted", "a moved copy waited for its data",
                      "a rollout succeeded", "a stateful copy started again with its data",
-                     "data was put back", "planned work announced an outage",
+                     "an empty copy was refused", "data was put back", "planned work announced an outage",
                      "the former machine booted without a coordinator", "the machine with the data was off"},
       .least_seeds = 4};
 }

@@ -15,6 +15,7 @@
 #include "deploy/plans/deployment_plan.hpp"
 #include "deploy/plans/deployment_rights.hpp"
 #include "deploy/plans/deployment_risks.hpp"
+#include "deploy/plans/inherited_copies.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/plans/rollback_plan.hpp"
@@ -219,8 +220,10 @@ void DeploymentChanges::remove(const std::string& service, bool is_dry_run, cons
         done(change(service, nodes, is_dry_run, by, [&](const Deployment* current) -> Result<Deployment> {
           if (auto same = check_unchanged(service, current, if_match); !same) return fail(same.error());
           if (!readable) return plan_skipped_removal(service, nodes, author);
-          if (current == nullptr) return fail(no_deployment(service));
-          return plan_removal(*current, nodes, author);
+          if (current != nullptr) return plan_removal(*current, nodes, author);
+          const Deployment undeployed = undeployed_row(service);
+          if (inherited_holders(undeployed, nodes).empty()) return fail(no_deployment(service));
+          return plan_removal(undeployed, nodes, author);
         }));
       },
       service);
@@ -309,7 +312,10 @@ Result<DeploymentPage> DeploymentChanges::change(const std::string& service, con
     record_request(current, *next, request.commit, request.is_commit_dirty, node_.clock.wall());
     if (current == nullptr) return table.add(*std::move(next));
     record_reported_data(*current, nodes, *next);
+    const bool is_first = current->package.empty() && !next->package.empty();
     *current = *std::move(next);
+    // `export` follows the order of the rows. An attempt that has failed for lack of another service must not keep its place.
+    if (is_first) std::rotate(current, current + 1, &table.deployments.back() + 1);
     return {};
   };
   if (auto changed = table_.commit(edit); !changed)

@@ -25,8 +25,9 @@ const ClusterMember* keeper_of_table(const Leadership& leadership, const Cluster
 
 }  // namespace
 
-DataLedger::DataLedger(DeployContext& node, DeploymentStore& table, const DataWatch& watch)
-    : node_(node), table_(table), watch_(watch) {
+DataLedger::DataLedger(DeployContext& node, DeploymentStore& table, const DataWatch& watch,
+                       const ServiceKeeper& keeper)
+    : node_(node), table_(table), watch_(watch), keeper_(keeper) {
   node.peers.handle(data_news_route, [this](const PeerCall& call, NodeDone reply) { reply(receive(call)); });
 }
 
@@ -45,9 +46,12 @@ DataLedger::News DataLedger::own_news() const {
   if (self == nullptr || table_.snapshot().deployments.empty()) return {};
   const NodeRow row = node_.view.row_of(*self);
   News all;
-  for (const Deployment& deployment : table_.snapshot().deployments)
-    if (const std::optional<DataNews> news = data_news(deployment, row, watch_.sight(deployment.service)))
+  for (const Deployment& deployment : table_.snapshot().deployments) {
+    DataSight sight = watch_.sight(deployment.service);
+    sight.is_being_removed = keeper_.is_removing(deployment.service);
+    if (const std::optional<DataNews> news = data_news(deployment, row, sight))
       all[deployment.service] = *news;
+  }
   return all;
 }
 

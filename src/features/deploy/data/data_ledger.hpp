@@ -9,6 +9,7 @@
 #include <string>
 
 #include "deploy/data/data_watch.hpp"
+#include "deploy/machine/service_keeper.hpp"
 #include "deploy/table/deployment_store.hpp"
 
 namespace p2p {
@@ -16,7 +17,8 @@ namespace p2p {
 class DataLedger {
  public:
   /// Registers its route.
-  DataLedger(DeployContext& node, DeploymentStore& table, const DataWatch& watch);
+  DataLedger(DeployContext& node, DeploymentStore& table, const DataWatch& watch,
+             const ServiceKeeper& keeper);
 
   /// Call it once a second.
   void tick();
@@ -32,6 +34,7 @@ class DataLedger {
   DeployContext& node_;
   DeploymentStore& table_;
   const DataWatch& watch_;
+  const ServiceKeeper& keeper_;
   News told_;
   Instant told_at_{}, recorded_at_{};
   std::map<std::string, News> received_;  // by node

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "deploy/plans/stateful_plan.hpp"
+
 namespace p2p {
 namespace {
 
@@ -12,9 +14,22 @@ bool add_sorted_id(std::vector<std::string>& ids, const std::string& id) {
   return true;
 }
 
+/// Whether no plan has known that the node has the service:
+///
+///  1. A new cluster is built, and the database is deployed before db-1 has joined. It starts empty on db-2.
+///  2. db-1 joins with its inherited copy, which the table does not place there.
+///  3. While db-1 removes that copy, it reports the files. They count as left behind, so that `status` warns.
+bool was_overlooked(const Deployment& deployment, const std::string& node) {
+  return stays_with_data(deployment) && !deployment.was_moved_from(node) &&
+         deployment.rollout.find(node) == nullptr &&
+         std::ranges::count(deployment.rollout.removes, node) == 0 &&
+         std::ranges::count(deployment.data_given_up_on, node) == 0;
+}
+
 bool is_data_news(const Deployment& deployment, const NodeRow& node, DataNews news) {
   const bool is_placed = deployment.is_placed_on(node);
-  if (news == DataNews::found) return is_placed && !deployment.had_data_on(node.id);
+  if (news == DataNews::found)
+    return !deployment.had_data_on(node.id) && (is_placed || was_overlooked(deployment, node.id));
   if (!deployment.had_data_on(node.id) || std::ranges::count(deployment.data_lost_on, node.id) > 0)
     return false;
   // A stateful copy does not start on an empty folder, for as long as its entry stays. But a version without that
@@ -67,7 +82,9 @@ std::optional<DataNews> data_news(const Deployment& deployment, const NodeRow& n
   if (sight.began_empty && may_start_empty && sight.is_running &&
       is_data_news(deployment, node, DataNews::lost))
     return DataNews::lost;
-  if (sight.has_files == true && is_data_news(deployment, node, DataNews::found)) return DataNews::found;
+  if (sight.has_files == true && (sight.is_being_removed || deployment.is_placed_on(node)) &&
+      is_data_news(deployment, node, DataNews::found))
+    return DataNews::found;
   if (sight.was_emptied && is_data_news(deployment, node, DataNews::emptied)) return DataNews::emptied;
   return std::nullopt;
 }
@@ -76,8 +93,10 @@ bool record_data_news(Deployment& deployment, const NodeRow& node, DataNews news
   if (!is_data_news(deployment, node, news)) return false;
   if (news == DataNews::emptied)
     forget_data(deployment, node.id);
+  else if (news == DataNews::found)
+    record_data(deployment, node.id, !deployment.is_placed_on(node));
   else
-    add_sorted_id(news == DataNews::found ? deployment.data_nodes : deployment.data_lost_on, node.id);
+    add_sorted_id(deployment.data_lost_on, node.id);
   return true;
 }
 
@@ -86,7 +105,19 @@ void forget_data(Deployment& deployment, const std::string& node) {
     std::erase(*ids, node);
 }
 
+void give_up_data(Deployment& deployment, const std::string& node) {
+  forget_data(deployment, node);
+  add_sorted_id(deployment.data_given_up_on, node);
+}
+
+void record_data(Deployment& deployment, const std::string& node, bool is_left) {
+  add_sorted_id(deployment.data_nodes, node);
+  std::erase(deployment.data_given_up_on, node);
+  if (is_left) add_sorted_id(deployment.data_left_on, node);
+}
+
 void keep_data_record(const Deployment& current, Deployment& next) {
+  next.data_given_up_on = current.data_given_up_on;
   next.data_nodes = current.data_nodes;
   next.data_lost_on = current.data_lost_on;
   next.data_left_on = current.data_left_on;
@@ -101,7 +132,7 @@ void record_reported_data(const Deployment& current, const FleetNodes& fleet, De
   for (const FleetNode& node : fleet)
     if (const ServiceReport* const report = node.report(current.service);
         report != nullptr && report->has_data == true && node.responds() && current.is_placed_on(node.row))
-      add_sorted_id(next.data_nodes, node.id);
+      record_data(next, node.id, false);
 }
 
 void note_data_left(const Deployment& before, Deployment& after) {

@@ -26,6 +26,7 @@ struct DataSight {
   bool is_running = false;   ///< the copy
   bool was_unprotected =
       false;  ///< since it began empty, the node was to run a version without `stateful = true`
+  bool is_being_removed = false;  ///< the copy
 };
 
 /// Whether the version that this node is to run has `stateful = true`. During a rollout, that differs between nodes.
@@ -40,6 +41,10 @@ bool record_data_news(Deployment& deployment, const NodeRow& node, DataNews news
 /// The table no longer expects data on the node, which also ends the warnings about it. A copy there that has files
 /// reports them again.
 void forget_data(Deployment& deployment, const std::string& node);
+/// The same, and files that are still there no longer count as data.
+void give_up_data(Deployment& deployment, const std::string& node);
+/// `is_left`: a copy without that data takes its place.
+void record_data(Deployment& deployment, const std::string& node, bool is_left);
 /// Gives a row that takes the place of `current` what that knows about data.
 void keep_data_record(const Deployment& current, Deployment& next);
 /// Adds what another replica knows. An entry too many causes a warning, whereas a missing one hides a loss.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "framework/service_registry.hpp"
+#include "model/method_path.hpp"
 
 namespace p2p {
 namespace {
@@ -15,6 +16,9 @@ constexpr std::chrono::seconds longest_look_pause{300}, longest_pause_of_empty_s
 constexpr std::chrono::milliseconds longest_look_wait{900};
 /// A folder that is often empty for a moment, such as a queue's, must not cause a write of the table each time.
 constexpr std::chrono::minutes until_emptied{5};
+/// Each report repeats what a plan has asked for, since it may replace the one for that plan.
+constexpr std::chrono::seconds search_is_kept_for{30};
+constexpr std::size_t max_searches = DeploymentTable::max_deployments;
 
 }  // namespace
 
@@ -42,6 +46,10 @@ void DataWatch::watch(const DeploymentTable& table) {
   };
   std::erase_if(folders_, [&](const auto& each) {
     return !each.second.is_looking && !is_watched(table.find(each.first));
+  });
+  std::erase_if(searched_, [&](const auto& each) {
+    return !each.second.is_looking &&
+           (folders_.contains(each.first) || node_.clock.now() - each.second.looked_at > search_is_kept_for);
   });
   for (const Deployment& deployment : table.deployments) {
     if (!is_watched(&deployment)) continue;
@@ -74,35 +82,44 @@ void DataWatch::note_name(const std::string& service, Folder& folder) const {
   folder.looked_at = folder.changed_at = {};
 }
 
+void DataWatch::begin_search(std::string_view service) {
+  if (is_service_name(service) && !folders_.contains(service) && searched_.size() < max_searches)
+    searched_.try_emplace(std::string(service));
+}
+
 void DataWatch::refresh(std::string_view service, Job done) {
+  begin_search(service);
   const auto shared = std::make_shared<Job>(std::move(done));
   for (auto& [name, folder] : folders_)
     if (service == all_services || service == name) folder.waiting.push_back(shared);
+  if (const auto search = searched_.find(service); search != searched_.end() && !folders_.contains(service))
+    search->second.waiting.push_back(shared);
   if (shared.use_count() == 1) return (*shared)();
   node_.loop.post_at(node_.clock.now() + longest_look_wait,
                      [alive = std::weak_ptr(alive_), unanswered = std::weak_ptr(shared)] {
                        const std::shared_ptr<Job> job = unanswered.lock();
                        if (!alive.expired() && job && *job) std::exchange(*job, nullptr)();
                      });
-  for (auto& [name, folder] : folders_) {
-    // Otherwise these would pile up behind a look that hangs.
-    std::erase_if(folder.waiting, [](const std::shared_ptr<Job>& job) { return !*job; });
-    if (!folder.waiting.empty()) look(name, folder);
-  }
+  for (auto* const all : {&folders_, &searched_})
+    for (auto& [name, folder] : *all) {
+      // Otherwise these would pile up behind a look that hangs.
+      std::erase_if(folder.waiting, [](const std::shared_ptr<Job>& job) { return !*job; });
+      if (!folder.waiting.empty()) look(name, folder);
+    }
 }
 
+/// No folder is erased while it is being looked at.
 void DataWatch::look(const std::string& service, Folder& folder) {
   if (std::exchange(folder.is_looking, true)) return;
-  node_.loader.look_for_data(
-      service, [this, alive = std::weak_ptr(alive_), service, waiting = std::exchange(folder.waiting, {})](
-                   const Result<ServiceLoader::DataLook>& found) mutable {
-        if (alive.expired()) return;
-        Folder& same = folders_.at(service);
-        take(service, same, found);
-        if (!same.waiting.empty()) look(service, same);
-        for (const std::shared_ptr<Job>& job : std::exchange(waiting, {}))
-          if (job.use_count() == 1 && *job) std::exchange(*job, nullptr)();
-      });
+  node_.loader.look_for_data(service, [this, alive = std::weak_ptr(alive_), service, &folder,
+                                       waiting = std::exchange(folder.waiting, {})](
+                                          const Result<ServiceLoader::DataLook>& found) mutable {
+    if (alive.expired()) return;
+    take(service, folder, found);
+    if (!folder.waiting.empty()) look(service, folder);
+    for (const std::shared_ptr<Job>& job : std::exchange(waiting, {}))
+      if (job.use_count() == 1 && *job) std::exchange(*job, nullptr)();
+  });
 }
 
 void DataWatch::take(const std::string& service, Folder& folder,
@@ -125,6 +142,13 @@ void DataWatch::take(const std::string& service, Folder& folder,
   folder.has_files = found->has_files;
   folder.had_files = folder.had_files || found->has_files;
   folder.is_costly = found->is_costly;
+}
+
+std::map<std::string, bool, std::less<>> DataWatch::found_files() const {
+  std::map<std::string, bool, std::less<>> all;
+  for (const auto& [service, folder] : searched_)
+    if (folder.has_files) all[service] = *folder.has_files;
+  return all;
 }
 
 DataSight DataWatch::sight(const std::string& service) const {

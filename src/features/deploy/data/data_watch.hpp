@@ -1,5 +1,5 @@
 // DataWatch: knows whether the data folders of the deployed services on this node have files. It looks from time to time, and
-// at once for a plan.
+// at once for a plan. For a plan, it also looks at the folder of a service that the table does not know on this node.
 //
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it.
@@ -30,6 +30,8 @@ class DataWatch {
   void refresh(std::string_view service, Job done);
   /// Has no `has_files` unless the service is loaded here, or had data here.
   [[nodiscard]] DataSight sight(const std::string& service) const;
+  /// For the other services that `refresh` has looked at lately: whether their folders have files.
+  [[nodiscard]] std::map<std::string, bool, std::less<>> found_files() const;
 
  private:
   struct Folder {
@@ -46,12 +48,13 @@ class DataWatch {
 
   [[nodiscard]] static std::chrono::nanoseconds pause_after_look(const Folder& folder);
   [[nodiscard]] bool is_running(const std::string& service) const;
+  void begin_search(std::string_view service);
   void note_name(const std::string& service, Folder& folder) const;
   void look(const std::string& service, Folder& folder);
   void take(const std::string& service, Folder& folder, const Result<ServiceLoader::DataLook>& found);
 
   DeployContext& node_;
-  std::map<std::string, Folder, std::less<>> folders_;
+  std::map<std::string, Folder, std::less<>> folders_, searched_;  // for `sight`, and for `found_files`
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 

@@ -34,6 +34,11 @@ Renewal renewal_on(const Deployment& deployment, const std::string& node, const 
 
 void LocalServices::keep() {
   keep_if([](const Deployment&) { return true; });
+  // These stay as they are, but the keeper has to know them for its reports.
+  std::vector<ServiceKeeper::Order> inherited;
+  for (const std::string& service : keeper_.inherited(table_.snapshot()))
+    inherited.push_back({.service = service, .wanted = {Wanted::Kind::as_it_is}});
+  keeper_.keep(inherited);
 }
 
 void LocalServices::keep_changed(const DeploymentTable& before) {

@@ -258,6 +258,14 @@ bool ServiceKeeper::has_outdated_files(const std::string& name) const {
   }
 }
 
+std::vector<std::string> ServiceKeeper::inherited(const DeploymentTable& table) const {
+  std::vector<std::string> names;
+  for (const ServiceVersions::Installed& each : versions_.installed())
+    if (table.find(each.service) == nullptr && table.check_readable(each.service))
+      names.push_back(each.service);
+  return names;
+}
+
 /// A service may start before this object has learned of its installation.
 bool ServiceKeeper::has_installed(const std::string& name) const {
   const auto found = services_.find(name);

@@ -105,6 +105,8 @@ class ServiceKeeper final : public StoreProblems {
 
   void keep(const std::vector<Order>& orders);
   [[nodiscard]] ServiceReport report(const std::string& service) const;
+  /// The services that a deployment has installed here, and that `table` has no row for. A former cluster has left them.
+  [[nodiscard]] std::vector<std::string> inherited(const DeploymentTable& table) const;
   /// False for a folder that was put there by hand.
   [[nodiscard]] bool has_installed(const std::string& name) const;
   /// Empty if no deployment has installed the folder; none while it is being exchanged or removed.

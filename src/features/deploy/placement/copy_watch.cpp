@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "deploy/plans/program_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "model/value_text.hpp"
 
@@ -420,7 +421,7 @@ Deployment CopyWatch::with_holders(Deployment deployment, PlacedCopies placed, F
 
 std::optional<Deployment> CopyWatch::advance(const Deployment& deployment, FleetNodes& fleet,
                                              const IsAllowed& is_allowed, Instant now) {
-  if (deployment.is_stateful()) {
+  if (stays_with_data(deployment)) {
     *this = CopyWatch();
     return add_stateful_copies(deployment, fleet, is_allowed);
   }

@@ -50,6 +50,11 @@ Placements::Choice PlacementLookup::choice(std::string_view folder) {
   return deployment->can_be_claimed() ? Choice::claimed : Choice::assigned;
 }
 
+bool PlacementLookup::keeps_inherited(std::string_view folder) const {
+  const Deployment* const deployment = table_.snapshot().find(folder);
+  return deployment == nullptr || deployment->was_first_undone() || deployment->is_first_unfinished();
+}
+
 /// A row that this release cannot read may have a number of copies. Its service then has no epoch, so an exclusive one gets
 /// no lease, even in local mode.
 bool PlacementLookup::has_number(std::string_view folder) const {

@@ -24,6 +24,7 @@ class PlacementLookup final : public Placements {
   [[nodiscard]] bool has_installed(const std::string& folder) const override {
     return keeper_.has_installed(folder);
   }
+  [[nodiscard]] bool keeps_inherited(std::string_view folder) const override;
   [[nodiscard]] bool has_number(std::string_view folder) const override;
   [[nodiscard]] std::function<bool(const std::string&)> placed_so_far() const override;
   [[nodiscard]] Failover failover(std::string_view folder) const override;

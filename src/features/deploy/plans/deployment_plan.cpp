@@ -11,6 +11,7 @@
 #include "bridge/selector_checks.hpp"
 #include "deploy/data/data_record.hpp"
 #include "deploy/placement/placement.hpp"
+#include "deploy/plans/inherited_copies.hpp"
 #include "deploy/plans/new_settings.hpp"
 #include "deploy/plans/plan_nodes.hpp"
 #include "deploy/plans/program_plan.hpp"
@@ -278,7 +279,9 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   if (request.is_stateful || std::ranges::count(request.settings, stateful_setting) > 0)
     next.stateful_packages = {request.package};
   const std::vector<std::string> matching = ids_of(*chosen, [](const FleetNode&) { return true; });
-  if (next.copies && !is_canary) chosen = choose_holders(current, next, fleet);
+  const Deployment undeployed = undeployed_row(request.service);
+  const Deployment& known = current != nullptr ? *current : undeployed;
+  if (next.copies && !is_canary) chosen = choose_holders(known, next, fleet);
   if (!chosen) return fail(chosen.error());
   if (auto checked = check_settings(request, *chosen, fleet); !checked) return fail(checked.error());
   if (auto checked = check_by_hand(request, *chosen); !checked) return fail(checked.error());
@@ -303,7 +306,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     next.select = settled(select, *chosen, fleet);
     next.by_labels = label_selector(select, fleet);
   }
-  if (next.is_stateful() && !is_canary) pin_stateful_copies(next, fleet);
+  if (stays_with_data(next) && !is_canary) pin_stateful_copies(next, fleet);
   if (current != nullptr && (is_canary || keeps_selection))
     next.asked = current->asked;
   else
@@ -320,11 +323,13 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .batch = request.batch};
   next.rollout.renews_account = !only_changes_placement(current, request);
   skip_disabled_copies(next, fleet);
-  if (current != nullptr && !is_canary) next.rollout.removes = nodes_losing_service(*current, next, fleet);
+  if (!is_canary) next.rollout.removes = nodes_losing_service(known, next, fleet);
+  note_inherited_copies(known, next, fleet);
   if (auto checked = check_can_be_tried(next, request.is_canary, *chosen, fleet); !checked)
     return fail(checked.error());
   next = begin_rollout(current, std::move(next));
-  if (auto checked = check_copies_have_data(current, next, fleet); !checked) return fail(checked.error());
+  if (auto checked = check_copies_have_data(known, next, fleet); !checked) return fail(checked.error());
+  record_planned_data(known, next, fleet);
   if (auto planned = plan_release(current, next, fleet); !planned) return fail(planned.error());
   if (!keeps_selection) next.note_choice(matching, is_claimable(request.select));
   remember_file(request, next);

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "deploy/plans/inherited_copies.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/plans/update_gap.hpp"
 #include "hosting/settings/service_toml.hpp"
 #include "model/value_text.hpp"
@@ -18,7 +20,7 @@ std::vector<std::string> deselected_nodes(const Deployment& current, const Deplo
   std::vector<std::string> ids = next.rollout.removes;
   std::erase_if(ids, [&](const std::string& id) {
     const NodeRow& row = find_node(fleet, id)->row;
-    return !current.candidates().matches(row) || next.candidates().matches(row);
+    return (!current.package.empty() && !current.candidates().matches(row)) || next.candidates().matches(row);
   });
   return ids;
 }
@@ -49,16 +51,19 @@ std::vector<std::string> drained_successors(const Deployment& next, const FleetN
 
 Risks deployment_risks(const Deployment* current, const DeploymentRequest& request, const Deployment& next,
                        const FleetNodes& fleet) {
-  if (current == nullptr || current->package.empty()) return {};
   const std::string& service = next.service;
+  const Deployment undeployed = undeployed_row(service);
+  const Deployment& known = current != nullptr ? *current : undeployed;
   Risks risks;
-  if (const std::vector<std::string> ids = deselected_nodes(*current, next, fleet); !ids.empty())
-    risks.push_back(
-        {Risk::Kind::removal, service,
-         fmt::format("these selectors would remove {} from {}{}", service, names_text(ids),
-                     request.is_whole ? ""
-                                      : " (omit them to keep its machines, or add --canary to update "
-                                        "only the selected ones)")});
+  if (std::optional<Risk> data = empty_copy_risk(known, next, fleet)) risks.push_back(*std::move(data));
+  if (const std::vector<std::string> ids = deselected_nodes(known, next, fleet); !ids.empty())
+    risks.push_back({Risk::Kind::removal, service,
+                     fmt::format("these selectors would remove {} from {}{}", service, names_text(ids),
+                                 request.is_whole || known.package.empty()
+                                     ? ""
+                                     : " (omit them to keep its machines, or add --canary to update "
+                                       "only the selected ones)")});
+  if (known.package.empty()) return risks;
   const std::string before = settings_file_of(*current, current->package),
                     after = settings_file_of(next, request.package);
   if (before != after && !is_deployed_already(*current, request.package))

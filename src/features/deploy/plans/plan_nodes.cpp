@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "deploy/placement/placement.hpp"
+#include "deploy/plans/inherited_copies.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
@@ -21,22 +22,20 @@ std::vector<std::string> ids_of(const NodesInPlan& nodes,
   return ids;
 }
 
-Result<NodesInPlan> choose_holders(const Deployment* current, Deployment& next, const FleetNodes& fleet) {
+Result<NodesInPlan> choose_holders(const Deployment& current, Deployment& next, const FleetNodes& fleet) {
   using State = CopySite::State;
   std::vector<CopySite> sites;
   std::vector<std::string> ids;
   const bool must_be_direct = next.has_number() && needs_direct_nodes(next, fleet);
-  if (current != nullptr && (current->is_stateful() || next.is_stateful()))
-    sites = sites_with_data(*current, next, fleet);
+  if (stays_with_data(current) || stays_with_data(next)) sites = sites_with_data(current, next, fleet);
   for (const CopySite& site : sites) ids.push_back(site.id);
   const std::vector<std::string> staying = ids;
   for (const FleetNode& node : fleet) {
     if (!node.is_expected() || !can_run(node, next) || !next.candidates().matches(node.row)) continue;
-    if (std::ranges::count(staying, node.id) > 0 || (current != nullptr && is_outdated_on(*current, node.id)))
-      continue;
+    if (std::ranges::count(staying, node.id) > 0 || is_outdated_on(current, node.id)) continue;
     if (must_be_direct && node.row.dials_out) continue;
     ids.push_back(node.id);
-    const bool holds = current != nullptr && current->is_placed_on(node.row);
+    const bool holds = current.is_placed_on(node.row);
     if (holds || can_take_copy(node))
       sites.push_back(CopySite::of(node, next.service,
                                    !holds                ? State::free
@@ -98,8 +97,12 @@ void skip_disabled_copies(Deployment& next, const FleetNodes& fleet) {
 std::vector<std::string> nodes_losing_service(const Deployment& current, Deployment next,
                                               const FleetNodes& fleet) {
   std::vector<std::string> ids;
-  if (current.package.empty() && !current.is_rolling()) return ids;
   next.rollout = {.status = RolloutStatus::done};
+  if (current.package.empty() && !current.is_rolling()) {
+    for (const std::string& id : inherited_holders(current, fleet))
+      if (find_node(fleet, id)->wanted(next).kind == Wanted::Kind::nothing) ids.push_back(id);
+    return ids;
+  }
   for (const FleetNode& node : fleet) {
     const bool is_known = !node.is_off && node.report(current.service) != nullptr;
     const bool was_selected = current.before && current.before->select.matches(node.row);

@@ -19,7 +19,7 @@ using NodesInPlan = std::vector<const FleetNode*>;
                                               const std::function<bool(const FleetNode&)>& is_meant);
 
 /// Sets `next.select` to the holders of its copies, and returns them. Those of `current` are preferred.
-[[nodiscard]] Result<NodesInPlan> choose_holders(const Deployment* current, Deployment& next,
+[[nodiscard]] Result<NodesInPlan> choose_holders(const Deployment& current, Deployment& next,
                                                  const FleetNodes& fleet);
 
 /// Assigns each node to a step of the rollout.

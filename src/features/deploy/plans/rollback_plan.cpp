@@ -125,7 +125,7 @@ Result<void> restore_previous_release(const Deployment& current, const std::stri
   next.copies = previous.copies;
   next.asked = previous.asked;
   if (next.copies && current.is_exclusive()) next.copies->set_failover(current.failover().setting);
-  if (auto held = next.copies ? choose_holders(&current, next, fleet) : NodesInPlan(); !held)
+  if (auto held = next.copies ? choose_holders(current, next, fleet) : NodesInPlan(); !held)
     return fail(held.error());
   next.history.assign(chosen + 1, current.history.end());
   // --replace was given for the nodes of the current selection.
@@ -235,7 +235,8 @@ Result<Deployment> plan_rollback(const Deployment& current, const FleetNodes& fl
   std::vector<Deployment::Release> older = next.history;
   next = begin_rollout(&current, std::move(next));
   next.history = std::move(older);  // a further rollback continues from there
-  if (auto checked = check_copies_have_data(&current, next, fleet); !checked) return fail(checked.error());
+  if (auto checked = check_copies_have_data(current, next, fleet); !checked) return fail(checked.error());
+  if (auto checked = check_no_data_is_left(current, next, fleet); !checked) return fail(checked.error());
   return next;
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "deploy/data/data_record.hpp"
+#include "deploy/plans/inherited_copies.hpp"
 #include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
@@ -39,7 +40,16 @@ std::vector<std::string> selected_ids(const Deployment& deployment, const FleetN
   return {ids.begin(), ids.end()};
 }
 
-/// The nodes with data that no other copy has superseded. The table may not know of the newest yet.
+/// Sorted, with the nodes that have inherited a copy.
+std::vector<std::string> present_holders(const Deployment& current, const FleetNodes& fleet) {
+  return current.was_first_undone() ? inherited_holders(current, fleet) : selected_ids(current, fleet);
+}
+
+/// The nodes with data that no other copy has superseded. The table may not know of the newest yet, or of any:
+///
+///  1. A former cluster has moved the database from db-1 to db-2. Both machines join this one, and both have files.
+///  2. db-2 has inherited the copy, so only its files count. So do those of a copy that has not looked in time.
+///  3. Without any such copy, all files count that nobody has given up.
 std::vector<std::string> nodes_with_live_data(const Deployment& current, const FleetNodes& fleet) {
   std::set<std::string> ids(current.data_nodes.begin(), current.data_nodes.end());
   std::erase_if(ids, [&](const std::string& id) {
@@ -47,7 +57,56 @@ std::vector<std::string> nodes_with_live_data(const Deployment& current, const F
   });
   for (const FleetNode& node : fleet)
     if (current.is_placed_on(node.row) && node.responds() && node.has_data(current)) ids.insert(node.id);
+  for (const std::string& id : inherited_holders(current, fleet))
+    if (find_node(fleet, id)->has_files(current.service) != false) ids.insert(id);
+  if (!ids.empty()) return {ids.begin(), ids.end()};
+  for (const FleetNode& node : fleet)
+    if (node.has_files(current.service) == true && !lists_id(current.data_given_up_on, node.id) &&
+        !is_outdated_on(current, node.id))
+      ids.insert(node.id);
   return {ids.begin(), ids.end()};
+}
+
+/// Where a plan puts the copies, compared with where their data is. The lists are sorted.
+struct DataSpread {
+  std::vector<std::string> before{}, after{};  ///< the holders
+  std::vector<std::string> with_data{};
+  std::vector<std::string> left{};   ///< they have data, and will have no copy
+  std::vector<std::string> empty{};  ///< they will begin to serve without that data, or serve alone
+
+  [[nodiscard]] bool replaces_data() const { return !left.empty() && !empty.empty(); }
+};
+
+DataSpread data_spread(const Deployment& current, const Deployment& next, const FleetNodes& fleet) {
+  if (!stays_with_data(next)) return {};
+  DataSpread spread{present_holders(current, fleet), selected_ids(next, fleet),
+                    nodes_with_live_data(current, fleet)};
+  if (spread.with_data.empty()) return spread;
+  std::ranges::set_difference(spread.with_data, spread.after, std::back_inserter(spread.left));
+  std::ranges::set_difference(spread.after, spread.with_data, std::back_inserter(spread.empty));
+  const bool drops_last_data = spread.empty.size() == spread.after.size() &&
+                               std::ranges::find_first_of(spread.left, spread.before) != spread.left.end();
+  if (!drops_last_data)
+    std::erase_if(spread.empty, [&](const std::string& id) { return lists_id(spread.before, id); });
+  return spread;
+}
+
+std::string replaced_data_text(const std::string& service, const DataSpread& spread) {
+  return fmt::format("{} is stateful, and its data on {} would stay behind while {} would serve without it",
+                     service, names_text(spread.left), names_text(spread.empty));
+}
+
+std::string replaced_data_advice(const Deployment& current, const DataSpread& spread) {
+  const std::string& holder = spread.left.front();
+  if (current.package.empty() && !current.had_data_on(holder))
+    return fmt::format("select {} to keep that data", holder);
+  if (current.package.empty() || !lists_id(spread.before, holder))
+    return fmt::format("select {1}, or give up that data: p2p_admin service accept-loss {0} --node {1}",
+                       current.service, holder);
+  return fmt::format(
+      "omit the selectors to keep its machines; or move it with `p2p_admin service backup {0} FILE` and "
+      "`p2p_admin service restore {0} FILE --node {1}`",
+      current.service, spread.empty.front());
 }
 
 Error refusal_for_data(std::string message, std::string hint) {
@@ -177,6 +236,8 @@ std::vector<std::string> move_warnings(const Deployment& next, const std::string
 
 }  // namespace
 
+bool stays_with_data(const Deployment& deployment) { return deployment.is_stateful(); }
+
 void keep_stateful_record(const Deployment& current, Deployment& next) {
   for (const std::string& package : current.stateful_packages)
     if (!lists_id(next.stateful_packages, package)) next.stateful_packages.push_back(package);
@@ -230,11 +291,11 @@ void pin_stateful_copies(Deployment& next, const FleetNodes& fleet) {
 std::vector<CopySite> sites_with_data(const Deployment& current, const Deployment& next,
                                       const FleetNodes& fleet) {
   using State = CopySite::State;
-  const std::vector<std::string> holders = selected_ids(current, fleet),
+  const std::vector<std::string> holders = present_holders(current, fleet),
                                  with_data = nodes_with_live_data(current, fleet);
   // A copy stays on a machine that has lost its label, unless the selection itself is changed.
   const bool is_same_selection =
-      current.is_stateful() && selector_value(current.candidates()) == selector_value(next.candidates());
+      stays_with_data(current) && selector_value(current.candidates()) == selector_value(next.candidates());
   std::vector<CopySite> sites;
   const auto add = [&](const std::string& id, State state) {
     const FleetNode* const node = find_node(fleet, id);
@@ -251,47 +312,57 @@ std::vector<CopySite> sites_with_data(const Deployment& current, const Deploymen
   return sites;
 }
 
-/// A plan may drop a copy with data, or add one without, but not both. The two steps may also be separate deployments:
+Result<void> check_copies_have_data(const Deployment& current, const Deployment& next,
+                                    const FleetNodes& fleet) {
+  if (auto checked = check_no_copy_awaits_data(current, next, fleet); !checked) return checked;
+  if (!stays_with_data(next)) return {};
+  for (const std::string& id : selected_ids(next, fleet))
+    if (lists_id(next.moved_from, id))
+      return fail(refusal_for_data(
+          fmt::format("{} is stateful, and its copy was moved away from {}, whose data is outdated",
+                      next.service, id),
+          fmt::format(
+              "leave that machine out, for example by omitting the selectors; to let it hold a copy again: "
+              "p2p_admin service accept-loss {} --node {}",
+              next.service, id)));
+  return {};
+}
+
+/// The data need not belong to a copy:
 ///
 ///  1. The database runs on db-1, and is removed with `deploy rm`. The table still knows that db-1 has data.
 ///  2. It is deployed to db-2, which would serve an empty database. That is refused.
 ///  3. An administrator accepts the loss on db-1, and the deployment succeeds.
-Result<void> check_copies_have_data(const Deployment* current, const Deployment& next,
+std::optional<Risk> empty_copy_risk(const Deployment& current, const Deployment& next,
                                     const FleetNodes& fleet) {
-  if (current == nullptr) return {};
-  if (auto checked = check_no_copy_awaits_data(*current, next, fleet); !checked) return checked;
-  if (!next.is_stateful()) return {};
-  const std::string& service = next.service;
-  const std::vector<std::string> before = selected_ids(*current, fleet), after = selected_ids(next, fleet),
-                                 with_data = nodes_with_live_data(*current, fleet);
-  for (const std::string& id : after)
-    if (lists_id(next.moved_from, id))
-      return fail(refusal_for_data(
-          fmt::format("{} is stateful, and its copy was moved away from {}, whose data is outdated", service,
-                      id),
-          fmt::format(
-              "leave that machine out, for example by omitting the selectors; to let it hold a copy again: "
-              "p2p_admin service accept-loss {} --node {}",
-              service, id)));
-  std::vector<std::string> left, empty;
-  std::ranges::set_difference(with_data, after, std::back_inserter(left));
-  std::ranges::set_difference(after, with_data, std::back_inserter(empty));
-  const bool drops_last_data =
-      empty.size() == after.size() && std::ranges::find_first_of(left, before) != left.end();
-  if (!drops_last_data) std::erase_if(empty, [&](const std::string& id) { return lists_id(before, id); });
-  if (left.empty() || empty.empty()) return {};
-  const std::string& holder = left.front();
-  return fail(refusal_for_data(
-      fmt::format("{} is stateful, and its data on {} would stay behind while {} would serve without it",
-                  service, names_text(left), names_text(empty)),
-      lists_id(before, holder)
-          ? fmt::format(
-                "omit the selectors to keep its machines; or move it with `p2p_admin service backup {0} "
-                "FILE` and "
-                "`p2p_admin service restore {0} FILE --node {1}`",
-                service, empty.front())
-          : fmt::format("select {1} too, or give up that data: p2p_admin service accept-loss {0} --node {1}",
-                        service, holder)));
+  const DataSpread spread = data_spread(current, next, fleet);
+  if (spread.empty.empty()) return std::nullopt;
+  if (spread.replaces_data())
+    return Risk{Risk::Kind::data, next.service,
+                fmt::format("{} ({})", replaced_data_text(next.service, spread),
+                            replaced_data_advice(current, spread))};
+  return Risk{Risk::Kind::data, next.service,
+              fmt::format("{} is stateful, and would start on {} without the data that it has on {}",
+                          next.service, names_text(spread.empty), names_text(spread.with_data))};
+}
+
+Result<void> check_no_data_is_left(const Deployment& current, const Deployment& next,
+                                   const FleetNodes& fleet) {
+  const DataSpread spread = data_spread(current, next, fleet);
+  if (!spread.replaces_data()) return {};
+  return fail(
+      refusal_for_data(replaced_data_text(next.service, spread), replaced_data_advice(current, spread)));
+}
+
+void record_planned_data(const Deployment& current, Deployment& next, const FleetNodes& fleet) {
+  const DataSpread spread = data_spread(current, next, fleet);
+  for (const std::string& id : spread.with_data) {
+    const FleetNode* const node = find_node(fleet, id);
+    // A copy would wait for files that it was only assumed to have.
+    if (!current.had_data_on(id) && node->has_files(next.service) != true) continue;
+    const bool is_left = spread.replaces_data() && lists_id(spread.left, id);
+    if (is_left || lists_id(spread.before, id) || lists_id(spread.after, id)) record_data(next, id, is_left);
+  }
 }
 
 std::vector<std::string> stateful_warnings(const Deployment& next) {
@@ -325,7 +396,7 @@ Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::stri
     return fail(Error(Errc::not_found, fmt::format("{}: no data is known on {}", service, node))
                     .with("hint", "to see which machines have data, run: p2p_admin deploy ls " + service));
   CopyChange change{current};
-  forget_data(change.next, node);
+  give_up_data(change.next, node);
   if (std::erase(change.next.moved_from, node) > 0)
     change.warnings.push_back(fmt::format(
         "{}: {} may hold a copy again, which would start with the outdated files that are still there",
@@ -375,7 +446,7 @@ Result<CopyChange> plan_move(const Deployment& current, std::string from, const 
                                  find_node(fleet, to)->has_data(current);
   forget_data(next, from);
   forget_data(next, to);
-  next.data_nodes.insert(std::ranges::lower_bound(next.data_nodes, to), to);
+  record_data(next, to, false);
   std::vector<std::string> warnings = move_warnings(next, from, to, fleet, after_restore);
   const FleetNode* const former = find_node(fleet, from);
   const bool leaves_no_data = former != nullptr && former->responds() && !former->has_data(current);

@@ -4,12 +4,17 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "deploy/placement/placement.hpp"
+#include "model/risk.hpp"
 
 namespace p2p {
+
+/// Whether its copies stay with their data. Plans and the placement of copies decide that here, and nowhere else.
+[[nodiscard]] bool stays_with_data(const Deployment& deployment);
 
 /// Gives a row that takes the place of `current` its stateful versions, and the nodes from which copies were moved.
 void keep_stateful_record(const Deployment& current, Deployment& next);
@@ -25,9 +30,18 @@ void pin_stateful_copies(Deployment& next, const FleetNodes& fleet);
 /// and those that still have data.
 [[nodiscard]] std::vector<CopySite> sites_with_data(const Deployment& current, const Deployment& next,
                                                     const FleetNodes& fleet);
-/// conflict if `next` would leave the data of a stateful service behind, and serve an empty or outdated folder instead.
-[[nodiscard]] Result<void> check_copies_have_data(const Deployment* current, const Deployment& next,
+/// conflict if `next` would start a copy on outdated files, or on the empty folder of one that waits for its data. No request
+/// can accept that.
+[[nodiscard]] Result<void> check_copies_have_data(const Deployment& current, const Deployment& next,
                                                   const FleetNodes& fleet);
+/// If `next` would serve a folder without the service's data, while that exists on another machine.
+[[nodiscard]] std::optional<Risk> empty_copy_risk(const Deployment& current, const Deployment& next,
+                                                  const FleetNodes& fleet);
+/// For rollbacks, which accept no risks: conflict if that data would also stay behind.
+[[nodiscard]] Result<void> check_no_data_is_left(const Deployment& current, const Deployment& next,
+                                                 const FleetNodes& fleet);
+/// Adds to the record of `next` what the machines have reported for its plan.
+void record_planned_data(const Deployment& current, Deployment& next, const FleetNodes& fleet);
 /// Names options that have no effect, and a version that ends the protection.
 [[nodiscard]] std::vector<std::string> stateful_warnings(const Deployment& next);
 

@@ -3,10 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "deploy/data/data_record.hpp"
 #include "deploy/deploy_kit_test.hpp"
 #include "deploy/placement/copy_watch.hpp"
 #include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/deployment_risks.hpp"
 #include "deploy/plans/rollback_plan.hpp"
+#include "deploy/rollouts/rollout.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {
@@ -31,6 +34,11 @@ class StatefulPlans : public testing::Test {
     fleet_.at(index).is_off = true;
     fleet_.at(index).row.status = "dead";
   }
+  void inherit(std::size_t index, char version) {
+    fleet_.at(index).reports["db"] = {.service = "db", .package = std::string(64, version)};
+    fleet_.at(index).found_files["db"] = true;
+  }
+  static Value accepting(Value body) { return body.set("accept", Array{Value("data")}); }
   static Value on(const char* nodes) { return {{"select", Value{{"nodes", nodes}}}}; }
   static Value prod(const Value& copies) {
     return {{"copies", copies}, {"select", Value{{"labels", "env=prod"}}}};
@@ -49,8 +57,12 @@ class StatefulPlans : public testing::Test {
   }
   std::string deploy(Value body) {
     body.set("service", "db").set("package", std::string(64, ++version_)).set("stateful", true);
-    const Result<Deployment> next = plan_deployment(
-        db_ ? &*db_ : nullptr, from_request<DeploymentRequest>(body).value(), fleet_, author_);
+    const DeploymentRequest request = from_request<DeploymentRequest>(body).value();
+    const Deployment* const current = db_ ? &*db_ : nullptr;
+    const Result<Deployment> next = plan_deployment(current, request, fleet_, author_);
+    if (next && !request.accept.covers(Risk::Kind::data))
+      for (const Risk& risk : deployment_risks(current, request, *next, fleet_))
+        if (risk.kind == Risk::Kind::data) return risk.text;
     std::string outcome = store(next);
     if (!next) return outcome;
     for (const std::string& id : db_->select.exact_ids())
@@ -116,6 +128,66 @@ TEST_F(StatefulPlans, fewer_copies_keep_one_with_data_and_more_return_to_theirs)
   EXPECT_EQ(deploy(prod(1)), "c");
 }
 
+TEST_F(StatefulPlans, a_further_copy_starts_empty_only_if_that_is_accepted) {
+  ASSERT_EQ(deploy(prod(1)), "a");
+  EXPECT_THAT(deploy(prod(2)), HasSubstr("would start on b without the data that it has on a"));
+  EXPECT_EQ(deploy(accepting(prod(2))), "ab");
+  EXPECT_EQ(deploy(prod(2)), "ab");
+}
+
+TEST_F(StatefulPlans, a_new_cluster_prefers_the_inherited_copy_to_older_files) {
+  fleet_[1].found_files["db"] = true;
+  inherit(2, 'f');
+  EXPECT_THAT(deploy(on("b")), HasSubstr("its data on c would stay behind"));
+  EXPECT_THAT(deploy(on("*")), HasSubstr("would start on a, b without"));
+  EXPECT_EQ(deploy(prod(1)), "c");
+}
+
+TEST_F(StatefulPlans, an_inherited_copy_that_has_not_looked_counts_as_having_data) {
+  inherit(2, 'f');
+  fleet_[2].found_files.clear();
+  EXPECT_THAT(deploy(on("a")), HasSubstr("its data on c would stay behind"));
+  fleet_[2].found_files["db"] = false;
+  EXPECT_EQ(deploy(on("a")), "a");
+}
+
+TEST_F(StatefulPlans, files_without_a_copy_count_until_they_are_given_up) {
+  fleet_[1].found_files["db"] = true;
+  EXPECT_THAT(deploy(on("a")), HasSubstr("its data on b would stay behind"));
+  ASSERT_EQ(deploy(prod(1)), "b");
+  store(plan_removal(*db_, fleet_, author_));
+  store(plan_accepted_loss(*db_, "b", fleet_));
+  EXPECT_EQ(deploy(on("a")), "a");
+}
+
+TEST_F(StatefulPlans, data_that_an_accepted_plan_or_a_late_machine_leaves_is_recorded) {
+  inherit(2, 'f');
+  ASSERT_EQ(deploy(accepting(on("a"))), "a");
+  EXPECT_THAT(db_->data_left_on, testing::ElementsAre("c"));
+  EXPECT_EQ(data_news(*db_, fleet_[1].row, {.has_files = true}), std::nullopt);
+  ASSERT_EQ(data_news(*db_, fleet_[1].row, {.has_files = true, .is_being_removed = true}), DataNews::found);
+  record_data_news(*db_, fleet_[1].row, DataNews::found);
+  EXPECT_THAT(db_->data_left_on, testing::ElementsAre("b", "c"));
+}
+
+TEST_F(StatefulPlans, a_first_rollout_that_fails_leaves_inherited_copies_as_they_were) {
+  inherit(0, 'f');
+  inherit(2, 'f');
+  const DeploymentRequest request{.service = "db",
+                                  .package = std::string(64, 'f'),
+                                  .select = {.nodes = {"a", "b"}},
+                                  .copies = WantedCopies{2}};
+  Deployment next = plan_deployment(nullptr, request, fleet_, author_).value();
+  EXPECT_THAT(deployment_risks(nullptr, request, next, fleet_),
+              testing::ElementsAre(testing::Field(&Risk::kind, Risk::Kind::removal)));
+  EXPECT_EQ(fleet_[2].wanted(next).kind, Wanted::Kind::as_it_is);
+  next.rollout.step = next.rollout.steps;
+  roll_back(next, "it has failed");
+  EXPECT_EQ(fleet_[0].wanted(next).kind, Wanted::Kind::as_it_is);
+  EXPECT_EQ(fleet_[1].wanted(next).kind, Wanted::Kind::own_before);
+  EXPECT_EQ(fleet_[2].wanted(next).kind, Wanted::Kind::as_it_is);
+}
+
 TEST_F(StatefulPlans, a_selector_is_stored_as_ids) { EXPECT_EQ(deploy(on("*")), "abc"); }
 
 TEST_F(StatefulPlans, a_moved_copy_never_returns_by_a_rollback_or_a_deployment) {
@@ -128,7 +200,7 @@ TEST_F(StatefulPlans, a_moved_copy_never_returns_by_a_rollback_or_a_deployment) 
   db_->rollout.status = RolloutStatus::rolled_back;
   EXPECT_EQ(fleet_[0].wanted(*db_).kind, Wanted::Kind::nothing);
   EXPECT_THAT(deploy(on("*")), HasSubstr("moved away from a"));
-  EXPECT_EQ(deploy(prod(3)), "bc");
+  EXPECT_EQ(deploy(accepting(prod(3))), "bc");
   EXPECT_EQ(placed(), "bc");
 }
 

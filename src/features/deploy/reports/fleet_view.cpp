@@ -58,6 +58,10 @@ FleetNodes FleetView::nodes_reporting(const std::optional<std::string>& only,
       node.stale_proxies = node_.services.program_listings().stale_proxies();
       for (const std::string& service : only ? std::vector{*only} : table_.snapshot().services())
         node.reports[service] = keeper_.report(service);
+      if (!only)
+        for (const std::string& service : keeper_.inherited(table_.snapshot()))
+          node.reports[service] = keeper_.report(service);
+      node.found_files = data_.found_files();
       if (own != nullptr) node.reports[own->service] = *own;
     } else if (member != nullptr && member->tag("inst").empty() && !row.in_inventory) {
       continue;  // not a node of this program
@@ -66,6 +70,7 @@ FleetNodes FleetView::nodes_reporting(const std::optional<std::string>& only,
       node.is_unsuitable = known->is_unsuitable;
       node.problem = known->problem;
       node.stale_proxies = known->stale_proxies;
+      node.found_files = known->found_files;
       if (!only)
         node.reports = known->services;
       else if (const auto report = known->services.find(*only); report != known->services.end())

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "fleet/writer_relay.hpp"
+#include "model/method_path.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {
@@ -11,7 +12,8 @@ namespace {
 constexpr PeerRoute relayed_report_route = relayed_route(report_route, "/peer/deployments/relayed");
 /// The second attempt overlaps the first, so that a node that is off delays no command for longer than one timeout.
 constexpr std::chrono::seconds direct_head_start{1};
-constexpr std::size_t max_stale_proxies = 64;  // in one report; each node also reports itself
+constexpr std::size_t max_stale_proxies = 64;   // in one report; each node also reports itself
+constexpr std::size_t max_found_files = 1'000;  // in one report; as many as a node searches
 
 }  // namespace
 
@@ -122,6 +124,10 @@ void NodeReports::take(const std::string& node, std::uint64_t asked_version, con
     for (const auto& [id, cause] : stale.as_object())
       if (cause.is_string() && (id == node || report.stale_proxies.size() < max_stale_proxies))
         report.stale_proxies[id.substr(0, 128)] = cause.as_string().substr(0, 500);
+  if (const Value& found = (*document)["found_files"]; found.is_object())
+    for (const auto& [service, has_files] : found.as_object())
+      if (is_service_name(service) && report.found_files.size() < max_found_files)
+        report.found_files[service] = has_files == Value(true);
   if (services.is_array())
     for (const Value& row : services.as_array())
       if (const Result<ServiceReport> service = ServiceReport::parse(row))

@@ -36,6 +36,7 @@ class NodeReports {
     std::map<std::string, std::string> stale_proxies{};  ///< as in ProgramListings
     bool lacks_accounts = false;      ///< it has no launcher, so its services share the node's account
     std::uint64_t asked_version = 0;  ///< of this node's table in the request; `problem` is about that one
+    std::map<std::string, bool, std::less<>> found_files{};  ///< as in DataWatch
   };
 
   NodeReports(Peers& peers, const Leadership& leadership);

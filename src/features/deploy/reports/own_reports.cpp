@@ -56,7 +56,13 @@ void OwnReports::report(const std::string& from, std::uint64_t version, const st
       own.error = readable.error().message();
     services.push_back(own.to_value());
   }
+  for (const std::string& service : keeper_.inherited(table_.snapshot()))
+    if (const ServiceReport own = keeper_.report(service); !own.is_by_hand)
+      services.push_back(own.to_value());
   Value page{{"version", table_.snapshot().version}, {"folder", table_.folder()}};
+  Value found = Value::object();
+  for (const auto& [service, has_files] : data_.found_files()) found.set(service, has_files);
+  if (found.size() > 0) page.set("found_files", std::move(found));
   if (node_.loader.gives_accounts()) page.set("accounts", true);
   if (const DrainStage stage = drainer_.stage(); stage != DrainStage::none)
     page.set("drain", stage == DrainStage::idle ? "idle" : "leaving");

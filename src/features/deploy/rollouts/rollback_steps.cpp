@@ -29,6 +29,7 @@ ReturnState return_state(const Deployment& deployment, const RolloutNode& node,
   if (progress.presence != NodeProgress::Presence::alive || progress.is_stopped() ||
       !progress.problem.empty())
     return ReturnState::not_concerned;
+  if (std::ranges::count(deployment.rollout.inherited_on, node.id) > 0) return ReturnState::not_concerned;
   if (progress.has_report && progress.report.is_changing_account) return ReturnState::under_way;
   // With unchanged files, a copy may have to return to the node's account. Only its report says whether it does.
   const bool returns_account =

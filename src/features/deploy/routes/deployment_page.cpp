@@ -103,7 +103,8 @@ DeployedNode node_page(const Deployment& deployment, const FleetNode& node) {
                    .is_ready = node.has_ready(deployment.service)};
   row.is_silent = node.is_silent && !node.is_off;
   if (wanted.kind == Wanted::Kind::package) row.wanted = wanted.package;
-  if (wanted.kind == Wanted::Kind::as_it_is) row.wanted = row.running;
+  const bool has_returned = wanted.kind == Wanted::Kind::own_before && running != wanted.package;
+  if (wanted.kind == Wanted::Kind::as_it_is || has_returned) row.wanted = row.running;
   if (const ServiceReport* const report = node.report(deployment.service); report != nullptr && row.running) {
     row.edits = text_or_null(report->edits);
     row.why_shared = text_or_null(report->why_shared);

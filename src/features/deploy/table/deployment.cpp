@@ -54,6 +54,14 @@ std::size_t Rollout::count(Outcome outcome) const noexcept {
   return static_cast<std::size_t>(std::ranges::count(nodes, outcome, &RolloutNode::outcome));
 }
 
+bool Deployment::is_first_unfinished() const noexcept {
+  return !before && !rollout.is_rolling_back && (is_rolling() || rollout.status == RolloutStatus::failed);
+}
+
+bool Deployment::was_first_undone() const noexcept {
+  return package.empty() && (rollout.is_rolling_back || rollout.status == RolloutStatus::rolled_back);
+}
+
 bool Deployment::may_replace(std::string_view node) const {
   return canaries.contains(node) ? std::ranges::count(replace_on, node) > 0 : replace;
 }
@@ -310,6 +318,8 @@ Wanted wanted_on(const Deployment& deployment, const NodeRow& node, const NodeRo
   const Rollout& rollout = deployment.rollout;
   const bool is_partial =
       (deployment.is_rolling() && !rollout.is_rolling_back) || rollout.status == RolloutStatus::failed;
+  // As in any later rollout, a node loses its inherited copy only when the new ones work.
+  if (deployment.is_first_unfinished() && std::ranges::count(rollout.removes, node.id) > 0) return {};
   if (deployment.copies) {
     const auto is_placed = [&](const NodeRow& row) { return deployment.is_placed_on(row); };
     if (!is_placed(node) && std::ranges::none_of(neighbours, is_placed)) return {Wanted::Kind::nothing, {}};
@@ -336,6 +346,10 @@ Wanted wanted_on(const Deployment& deployment, const NodeRow& node, const NodeRo
   const auto is_selected = [&](const NodeRow& row) { return deployment.select.matches(row); };
   if (!deployment.package.empty() && is_selected(node)) return {Wanted::Kind::package, deployment.package};
   if (!deployment.package.empty() && std::ranges::any_of(neighbours, is_selected)) return {};
+  // A rollback undoes only what its rollout has done. In step 0, it has installed nothing.
+  if (deployment.was_first_undone() &&
+      (rollout.step == 0 || std::ranges::count(rollout.inherited_on, node.id) > 0))
+    return {};
   const bool was_rolled_back = rollout.is_rolling_back || rollout.status == RolloutStatus::rolled_back;
   if (was_rolled_back) return {Wanted::Kind::own_before, rollout.package};
   return {Wanted::Kind::nothing, {}};

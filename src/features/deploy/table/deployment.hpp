@@ -72,6 +72,8 @@ struct Rollout {
       false;  ///< even unchanged files leave an inherited account; see inherited_versions.hpp
   std::vector<std::string> kept_nodes{};  ///< they have not returned, because the previous version fails
   bool is_undone_by_user = false;         ///< `deploy rollback` has undone it before it was done
+  /// The nodes that have inherited this very version from a former cluster. A rollback has nothing to undo there.
+  std::vector<std::string> inherited_on{};
   UnknownMembers unknown{};
   static const DocumentType document;
 
@@ -180,6 +182,8 @@ struct Deployment {
   std::vector<std::string>
       data_lost_on{};  ///< those of them whose copy has since started with an empty folder
   std::vector<std::string> data_left_on{};  ///< those of them whose copy was replaced by one on another node
+  /// The nodes whose loss an administrator has accepted. Files that are still there do not count as data.
+  std::vector<std::string> data_given_up_on{};
   /// The nodes from which an administrator has moved a stateful copy. Their data is outdated, so they get no copy.
   std::vector<std::string> moved_from{};
   std::uint64_t last_move = 0;        ///< when `moved_from` was last changed, in milliseconds; it only grows
@@ -208,6 +212,10 @@ struct Deployment {
   /// Updates `claimed_nodes` after a request has selected these nodes.
   void note_choice(const std::vector<std::string>& ids, bool is_claimed);
   [[nodiscard]] bool is_rolling() const noexcept { return rollout.status == RolloutStatus::running; }
+  /// Whether its rollout is running or has stopped halfway, and there is no deployment to return to.
+  [[nodiscard]] bool is_first_unfinished() const noexcept;
+  /// Whether such a rollout is being rolled back, or has been.
+  [[nodiscard]] bool was_first_undone() const noexcept;
   /// The file that was packed as the service.toml of `package`; empty if it is that file itself.
   [[nodiscard]] std::string file() const { return files.contains(package) ? files.at(package) : ""; }
   /// Whether the rollout waits for its release command, and so has reached no node yet.

@@ -113,7 +113,8 @@ constexpr std::array rollout_fields{field<&Rollout::status>("status").required()
                                     field<&Rollout::is_on_trial>("on_trial").omit_empty(),
                                     field<&Rollout::renews_account>("renews_account").omit_empty(),
                                     field<&Rollout::kept_nodes>("kept_nodes").omit_empty(),
-                                    field<&Rollout::is_undone_by_user>("undone_by_user").omit_empty()};
+                                    field<&Rollout::is_undone_by_user>("undone_by_user").omit_empty(),
+                                    field<&Rollout::inherited_on>("inherited_on").omit_empty()};
 constinit const DocumentType Rollout::document = document_type<Rollout>(rollout_fields);
 
 constexpr std::array copies_fields{field<&Copies::count>("count"),
@@ -153,6 +154,7 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::data_nodes>("data_nodes").omit_empty(),
     field<&Deployment::data_lost_on>("data_lost_on").omit_empty(),
     field<&Deployment::data_left_on>("data_left_on").omit_empty(),
+    field<&Deployment::data_given_up_on>("data_given_up_on").omit_empty(),
     field<&Deployment::moved_from>("moved_from").omit_empty(),
     field<&Deployment::last_move>("last_move").omit_empty(),
     field<&Deployment::recent>("recent").omit_empty(),

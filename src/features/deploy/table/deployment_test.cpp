@@ -194,7 +194,10 @@ TEST(Deployment, after_a_rollback_nodes_that_had_none_return_to_what_they_had) {
   Deployment deployment = web_check();
   deployment.package.clear();
   deployment.rollout.status = RolloutStatus::rolled_back;
+  deployment.rollout.step = 1;
   EXPECT_EQ(wanted_on(deployment, row("w1")), (Wanted{Kind::own_before, "new"}));
+  deployment.rollout.step = 0;  // its release command has failed
+  EXPECT_EQ(wanted_on(deployment, row("w1")).kind, Kind::as_it_is);
 }
 
 }  // namespace

@@ -40,7 +40,8 @@ struct FleetNode {
   std::size_t copies = 0;       ///< that it holds, of services with a number of them
   Claim claim = Claim::none;
   std::function<std::size_t(const std::string& service)> count_missing_vars{};
-  std::map<std::string, std::string> stale_proxies{};  ///< as in ProgramListings
+  std::map<std::string, std::string> stale_proxies{};      ///< as in ProgramListings
+  std::map<std::string, bool, std::less<>> found_files{};  ///< as in DataWatch
 
   [[nodiscard]] bool responds() const { return !is_silent && row.status == "alive"; }
   [[nodiscard]] bool has_ready(std::string_view service) const {
@@ -62,6 +63,13 @@ struct FleetNode {
     const std::optional<bool> reported = known == nullptr ? std::nullopt : known->has_data;
     if (reported && !is_off && !is_silent) return *reported;
     return reported.value_or(false) || deployment.had_data_on(id);
+  }
+  /// Whether the service's data folder had files when it last looked, even if it holds no copy. None if that is not known.
+  [[nodiscard]] std::optional<bool> has_files(std::string_view service) const {
+    if (const ServiceReport* const known = report(service); known != nullptr && known->has_data)
+      return known->has_data;
+    const auto found = found_files.find(service);
+    return found == found_files.end() ? std::nullopt : std::optional(found->second);
   }
   /// False for a machine that is off and not in the inventory, such as an ephemeral one.
   [[nodiscard]] bool is_expected() const { return !is_off || row.in_inventory; }

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/command_line/accepting.hpp"
 #include "cli/command_line/suggestions.hpp"
 #include "cli/commands/deploy/deploy_steps.hpp"
 #include "cli/commands/deploy/deployment_list.hpp"
@@ -84,15 +85,23 @@ Result<int> scale_deployment(const Invocation& args, CliContext& cli, NodeSessio
   if (auto read = add_rollout_options(args, body); !read) return fail(read.error());
   // The body names the version that was read, so it would undo a deployment that is made meanwhile.
   const std::string target = "/deployments?if_match=" + percent_encoded((*current)["digest"].as_string());
-  const Result<Value> plan = client.post(target, Value(body).set("dry_run", true));
+  RiskConsent consent(args, cli, client);
+  const auto post = [&](Value request) {
+    return consent.send([&](const Acceptance& accepted) {
+      if (!accepted.empty()) request.set("accept", accepted.to_value());
+      return client.post(target, request);
+    });
+  };
+  const Result<Value> plan = post(Value(body).set("dry_run", true));
   if (!plan) return fail(plan.error());
   note_ended_canaries(cli, *current);
   DeploymentLines lines = show_plan(args, cli, *plan, same_version_line(*plan));
   if (args.has("dry-run")) return 0;
   const std::string what = fmt::format("deploy scale {} {}", service, cell_text(body["copies"]));
-  if (auto agreed = confirm_plan(args, cli, session, what, removal_clause(*plan)); !agreed)
-    return fail(agreed.error());
-  const Result<Value> begun = client.post(target, body);
+  if (!consent.has_agreed() || session.is_protected())
+    if (auto agreed = confirm_plan(args, cli, session, what, removal_clause(*plan)); !agreed)
+      return fail(agreed.error());
+  const Result<Value> begun = post(body);
   if (!begun) return fail(begun.error());
   return watch_or_leave(args, cli, session, *begun, std::move(lines));
 }
@@ -145,10 +154,18 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
   return watch_or_leave(args, cli, session, *begun, std::move(lines));
 }
 
+/// The copies that a former cluster has left running have no deployment, so only the plan of their removal shows them.
+Result<Value> deployment_or_inherited(P2PClient& client, const std::string& service) {
+  Result<Value> current = client.get(deployment_path(service));
+  if (current || current.error().code() != Errc::not_found) return current;
+  Result<Value> inherited = client.remove(dry_run_target(deployment_path(service)));
+  return inherited ? inherited : current;
+}
+
 Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSession& session) {
   P2PClient& client = session.client();
   const std::string service = service_named(args.text("NAME"));
-  const Result<Value> current = client.get(deployment_path(service));
+  const Result<Value> current = deployment_or_inherited(client, service);
   const bool is_skipped = !current && current.error().detail()["reason"] == Value("skipped_row");
   // A token that may remove a service need not be allowed to read where it runs.
   const bool is_unreadable = is_skipped || (!current && current.error().code() == Errc::forbidden);
@@ -224,8 +241,8 @@ std::vector<Command> deploy_subcommands() {
                     {.name = "COPIES",
                      .purpose = "a number from 1 to 1000, or `all` for one on every selected node",
                      .required = true}},
-      .options = {rollout_batch_option, rollout_failures_option, rollout_health_option, detach_option,
-                  plan_only_option, require_all_option},
+      .options = {rollout_batch_option, rollout_failures_option, rollout_health_option, accept_option,
+                  detach_option, plan_only_option, require_all_option},
       .option_sets = request_options | confirmation_options,
       .examples = {"p2p_admin deploy scale web_check 3", "p2p_admin deploy scale web_check all --dry-run"},
       .description =
