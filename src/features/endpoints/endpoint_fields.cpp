@@ -33,10 +33,13 @@ constexpr std::array copy_endpoint_fields{
     field<&CopyEndpoint::state>("state").one_of(
         "healthy|restarting|remembered|last_resort|drained|unhealthy|unreachable|"
         "node_down|not_ready|not_selected|dials_out|bad_address"),
-    field<&CopyEndpoint::instance>("instance"), field<&CopyEndpoint::outlives_node>("outlives_node")};
+    field<&CopyEndpoint::instance>("instance"), field<&CopyEndpoint::outlives_node>("outlives_node"),
+    field<&CopyEndpoint::is_inherited>("inherited").omit_empty()};
 constinit const DocumentType CopyEndpoint::document = document_type<CopyEndpoint>(copy_endpoint_fields);
 
-constexpr std::array service_endpoints_fields{field<&ServiceEndpoints::copies>("copies")};
+constexpr std::array service_endpoints_fields{field<&ServiceEndpoints::copies>("copies"),
+                                              field<&ServiceEndpoints::relay>("relay"),
+                                              field<&ServiceEndpoints::is_http>("http")};
 constinit const DocumentType ServiceEndpoints::document =
     document_type<ServiceEndpoints>(service_endpoints_fields);
 

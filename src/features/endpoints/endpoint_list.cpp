@@ -9,6 +9,8 @@
 namespace p2p {
 namespace {
 
+constexpr std::chrono::seconds inherited_restart_time{30};  // the default of `deploy --replace-after`
+
 const ReportedCopy* reported_copy(const ProgramReport& report, const std::string& folder) {
   const auto found = std::ranges::lower_bound(report.copies, folder, {}, &ReportedCopy::folder);
   return found == report.copies.end() || found->folder != folder || found->port == 0 ? nullptr : &*found;
@@ -27,30 +29,33 @@ class EndpointJudge {
 
   /// `service` comes with the copies of the previous list.
   void update(ServiceEndpoints& service, const Placements::Program& program, bool is_deployed) const {
+    auto before = std::exchange(service.copies, {});
+    const bool keeps_inherited = sources_.keeps_inherited(program.folder);
+    const auto is_inherited = [&](const std::string& id) {
+      const auto known = before.find(id);
+      return keeps_inherited && known != before.end() && known->second.is_inherited;
+    };
+    const auto is_selected = [&](const std::string& id) {
+      return !is_deployed || is_inherited(id) || sources_.selects(program.folder, id);
+    };
     std::set<std::string> nodes;
     for (const auto& [id, report] : sources_.reports)
       if (reported_copy(report, program.folder) != nullptr) nodes.insert(id);
-    const auto is_selected = [&](const std::string& id) {
-      return !is_deployed || sources_.selects(program.folder, id);
-    };
     // Without its tags, nothing says whether a node is still selected.
-    for (const auto& [id, copy] : service.copies)
-      if (sources_.members.find(id) == nullptr ? is_cut_off_ : is_deployed && is_selected(id))
+    for (const auto& [id, copy] : before)
+      if ((is_cut_off_ && sources_.members.find(id) == nullptr) || (is_deployed && is_selected(id)))
         nodes.insert(id);
     if (sources_.adds_unreported && is_deployed)
       for (const ClusterMember& member : sources_.members.members())
         if (member.is_node() && is_selected(member.id)) nodes.insert(member.id);
 
-    auto before = std::exchange(service.copies, {});
     for (const std::string& id : nodes) {
       if (!is_node_id(id)) continue;
       CopyEndpoint& copy = service.copies[id] = before[id];
       const ClusterMember* const member = sources_.members.find(id);
-      if (member == nullptr) {
-        copy.state = is_cut_off_ && copy.is_listed() ? remembered : node_down;
-        continue;
-      }
-      copy.state = follow(copy, *member, program);
+      copy.state = member == nullptr ? state_without_node(copy) : follow(copy, *member, program);
+      copy.is_inherited = is_inherited(id);
+      if (member == nullptr) continue;
       if (copy.at.port != 0 && !member->is_self && !is_usable(copy.at)) copy.state = bad_address;
       if (member->dials_out()) copy.state = dials_out;
       if (!is_selected(id)) copy.state = not_selected;
@@ -67,6 +72,16 @@ class EndpointJudge {
     if (std::ranges::any_of(service.copies, [](const auto& each) { return each.second.is_listed(); })) return;
     for (auto& [id, copy] : service.copies)
       if (copy.state >= first && copy.state <= last) copy.state = last_resort;
+  }
+
+  /// That gossip does not know a node is no evidence that its copy is gone:
+  ///
+  ///  1. The node on db-1 is stopped, and its database keeps running.
+  ///  2. This node restarts. The others tell it only about the nodes that they still know to be members.
+  ///  3. The saved copy stays, for as long as the deployment selects db-1.
+  [[nodiscard]] EndpointState state_without_node(const CopyEndpoint& copy) const {
+    if (is_cut_off_ && copy.is_listed()) return remembered;
+    return copy.is_listed() || copy.state == unreachable ? unreachable : node_down;
   }
 
   EndpointState follow(CopyEndpoint& copy, const ClusterMember& member,
@@ -138,14 +153,21 @@ EndpointList list_endpoints(const EndpointList& before, const EndpointSources& s
     for (const auto& [id, report] : sources.reports)
       for (const ReportedCopy& copy : report.copies)
         add({.folder = copy.folder, .relay = copy.relay, .is_http = copy.is_http}, false);
-  // 1. A machine with a proxy loses its state directory, and joins again. Its saved list is outside that directory.
-  // 2. Its node starts, and has no table of deployments until the writer has responded.
-  // 3. Without this, the proxy would meanwhile get an empty list, although all copies still run.
-  for (const auto& [name, service] : before.services)
-    if (!service.copies.empty() && !list.services.contains(name) && sources.awaits_deployment(name)) {
-      ServiceEndpoints& kept = list.services[name] = service;
-      if (!relays.insert(kept.relay).second) kept.relay = 0;
-    }
+  // 1. A machine with a proxy joins a new cluster, or loses its state directory. Its saved list is outside that directory.
+  // 2. Its table has no deployment of a program whose copies still run.
+  // 3. Those copies stay, and follow the reports of their nodes. No report adds another one.
+  for (const auto& [name, saved] : before.services) {
+    if (list.services.contains(name) || !sources.keeps_inherited(name)) continue;
+    ServiceEndpoints service = saved;
+    for (auto& [id, copy] : service.copies)
+      if (copy.state != EndpointState::not_selected && sources.lacks_deployment(name))
+        copy.is_inherited = true;
+    if (std::ranges::none_of(service.copies, [](const auto& each) { return each.second.is_inherited; }))
+      continue;
+    if (!relays.insert(service.relay).second) service.relay = 0;
+    judge.update(service, {.folder = name, .replace_after = inherited_restart_time}, true);
+    list.services[name] = std::move(service);
+  }
   for (const std::string& name : sources.expected) add_name(name);
   for (const auto& [name, service] : before.services) add_name(name);
   return list;

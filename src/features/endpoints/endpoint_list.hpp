@@ -19,7 +19,7 @@ enum class EndpointState {
   // The others are not listed.
   drained,
   unhealthy,
-  unreachable,  ///< it may still run: its node stays stopped, or this node may be cut off
+  unreachable,  ///< it may still run: its node stays stopped or is unknown, or this node may be cut off
   node_down,
   not_ready,
   not_selected,
@@ -33,6 +33,7 @@ struct CopyEndpoint {
   std::string instance{};  ///< of the node, when it last reported the copy
   bool outlives_node = false;
   std::optional<Instant> restart_began{};
+  bool is_inherited = false;  ///< it was listed before this cluster had a deployment of its service
 
   [[nodiscard]] bool is_listed() const { return state <= EndpointState::last_resort; }
   bool operator==(const CopyEndpoint&) const = default;
@@ -66,8 +67,10 @@ struct EndpointSources {
   bool is_local_mode = false;
   bool adds_unreported =
       false;  ///< also asks `selects` about every other member, which is slow in a large cluster
-  /// Whether the folder's deployment may exist, and only has not reached this node yet.
-  std::function<bool(std::string_view folder)> awaits_deployment = [](std::string_view) { return false; };
+  /// Whether the table has no row for the folder. The cluster may be a new one, or its table may not have arrived yet.
+  std::function<bool(std::string_view folder)> lacks_deployment = [](std::string_view) { return false; };
+  /// As in Placements.
+  std::function<bool(std::string_view folder)> keeps_inherited = [](std::string_view) { return false; };
 };
 
 [[nodiscard]] EndpointList list_endpoints(const EndpointList& before, const EndpointSources& sources,

@@ -40,9 +40,12 @@ class ListedEndpoints : public ::testing::Test {
     all.reserve(members.size());
     for (const auto& [id, member] : members) all.push_back(member);
     const ClusterView view(std::move(all));
-    const auto selects = [this](std::string_view, std::string_view id) { return id != unselected; };
+    const auto selects = [this](std::string_view, std::string_view id) {
+      return id != unselected && !deployed.empty();
+    };
     EndpointSources sources{view, reports, deployed, selects};
-    sources.awaits_deployment = [this](std::string_view) { return awaits_deployments; };
+    sources.lacks_deployment = [this](std::string_view) { return keeps_inherited && deployed.empty(); };
+    sources.keeps_inherited = [this](std::string_view) { return keeps_inherited; };
     list = list_endpoints(list, sources, now);
     std::string ids;
     for (const auto& [id, copy] : list.services.at("shop").copies)
@@ -59,7 +62,7 @@ class ListedEndpoints : public ::testing::Test {
   ProgramReports reports;
   std::vector<Placements::Program> deployed{{"shop", 18080, true, true, 30s}};
   std::string unselected;
-  bool awaits_deployments = false;
+  bool keeps_inherited = false;
   EndpointList list;
   Instant now{};
 };
@@ -103,14 +106,44 @@ TEST_F(ListedEndpoints, a_copy_whose_node_stays_stopped_is_listed_only_if_no_oth
   EXPECT_EQ(listed(), "a");
 }
 
-TEST_F(ListedEndpoints, a_node_without_the_deployments_keeps_its_list_for_as_long_as_it_awaits_them) {
+TEST_F(ListedEndpoints, inherited_copies_follow_their_nodes_until_they_are_removed) {
   const std::string before = files();
+  list = from_response<EndpointList>(to_response(list)).value();
   deployed.clear();
-  awaits_deployments = true;
+  keeps_inherited = true;
   run("c", "192.0.2.3");
+  listed();
+  now += 24h;
   EXPECT_EQ(listed(), "ab");
   EXPECT_EQ(files(), before);
-  awaits_deployments = false;
+  reports["a"].copies.clear();
+  EXPECT_EQ(listed(), "b");
+  run("a", "192.0.2.1");
+  EXPECT_EQ(listed(), "ab");
+  keeps_inherited = false;
+  EXPECT_EQ(listed(), "");
+}
+
+TEST_F(ListedEndpoints, an_inherited_copy_stays_until_a_deployment_without_it_is_done) {
+  const auto program = std::exchange(deployed, {});
+  keeps_inherited = true;
+  listed();
+  deployed = program;
+  unselected = "b";
+  EXPECT_EQ(listed(), "ab");
+  keeps_inherited = false;
+  EXPECT_EQ(listed(), "a");
+}
+
+TEST_F(ListedEndpoints, a_saved_copy_on_an_unknown_node_stays_while_it_is_selected) {
+  list = from_response<EndpointList>(to_response(list)).value();
+  reports.erase("a");
+  members.erase("a");
+  EXPECT_EQ(listed(), "b");
+  now += 24h;
+  reports["b"].copies.clear();
+  EXPECT_EQ(listed(), "a");
+  unselected = "a";
   EXPECT_EQ(listed(), "");
 }
 

@@ -15,9 +15,6 @@ namespace {
 
 /// Shorter than the timeout of `program_report_route`. The sender then asks again.
 constexpr std::chrono::seconds longest_reload_wait{4};
-/// How long after its start a node keeps the saved copies of a service that its table of deployments lacks. A longer time
-/// keeps the list of a former cluster in use for longer.
-constexpr std::chrono::seconds longest_deployment_wait{60};
 
 class EndpointsFeature final : public Feature {
  public:
@@ -176,27 +173,28 @@ class EndpointsFeature final : public Feature {
     if (takes_part && exchange_.set_own(std::move(own))) announce_(to_response(exchange_.own()));
   }
 
-  [[nodiscard]] bool awaits_deployment(std::string_view folder) const {
-    return node_.leadership.is_networked() && node_.clock.now() - started_ < longest_deployment_wait &&
+  [[nodiscard]] bool lacks_deployment(std::string_view folder) const {
+    return node_.leadership.is_networked() &&
            node_.placements->choice(folder) == Placements::Choice::never_deployed;
   }
 
   [[nodiscard]] EndpointList next_list(bool adds_unreported) {
     const ClusterViewPtr members = node_.peers.members();
-    return list_endpoints(list_,
-                          {.members = *members,
-                           .reports = exchange_.reports(),
-                           .deployed = node_.placements->programs(),
-                           .selects = std::bind_front(&Placements::selects, &*node_.placements),
-                           .expected = node_.config.endpoints.expect,
-                           .is_local_mode = !node_.leadership.is_networked(),
-                           .adds_unreported = adds_unreported,
-                           .awaits_deployment = std::bind_front(&EndpointsFeature::awaits_deployment, this)},
-                          node_.clock.now());
+    return list_endpoints(
+        list_,
+        {.members = *members,
+         .reports = exchange_.reports(),
+         .deployed = node_.placements->programs(),
+         .selects = std::bind_front(&Placements::selects, &*node_.placements),
+         .expected = node_.config.endpoints.expect,
+         .is_local_mode = !node_.leadership.is_networked(),
+         .adds_unreported = adds_unreported,
+         .lacks_deployment = std::bind_front(&EndpointsFeature::lacks_deployment, this),
+         .keeps_inherited = std::bind_front(&Placements::keeps_inherited, &*node_.placements)},
+        node_.clock.now());
   }
 
   EndpointsContext& node_;
-  const Instant started_ = node_.clock.now();
   const std::function<void(Value)> announce_;
   EndpointFiles files_;
   NginxUnit nginx_;
