@@ -532,8 +532,8 @@ std::string deployments_toml(const KnownDeployments& known, const ClusterModel& 
   std::string text;
   std::set<std::string> seen;
   std::vector<std::string> order;
-  for (const std::string& service : known.pages | std::views::keys)
-    add_in_export_order(service, known, seen, order);
+  // The services have been deployed in this order, so each one has started with no more than those before it.
+  for (const std::string& service : known.order) add_in_export_order(service, known, seen, order);
   for (const std::string& service : order) {
     const Value& page = known.page(service);
     if (!page["definition"].is_object()) continue;
