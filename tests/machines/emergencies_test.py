@@ -28,6 +28,23 @@ DB = """stateful = true
 run = ["redis-server", "--port", "${PORT}", "--dir", "${DATA_DIR}", "--save", "3600 1"]
 port = 7000
 """
+# It confirms a write when that is on disk, and its release command fails on request.
+ORDERS = """stateful = true
+[program]
+run = ["redis-server", "--port", "${PORT}", "--dir", "${DATA_DIR}", "--protected-mode", "no", "--appendonly", "yes",
+       "--appendfsync", "always"]
+release = ["test", "!", "-e", "/etc/migration-fails"]
+port = 7000
+relay = 17000
+linger = "0s"
+"""
+# Adds rows at the address that a proxy would use, and notes the outcome of each attempt.
+WRITER = """while [ ! -e /root/stop ]; do
+  copy=$(awk '$1 == "server" { print $3 }' /var/lib/p2p_admin-endpoints/haproxy.cfg)
+  if [ -z "$copy" ]; then echo unlisted; else redis-cli -u "redis://$copy" rpush rows row 2>&1; fi >>/root/writes
+  sleep 0.2
+done
+"""
 IDLE = '[program]\nrun = ["sleep", "infinity"]\n'
 DATA = "/var/lib/p2p_admin-services/{}@8001"
 
@@ -160,6 +177,68 @@ class LostCoordinator(Emergency):
         self.deploy("shop", SHOP.format("DB_HOST"), "--node web-1")
         self.assertEqual(self.web.run(f"cd {DATA.format('shop')}; cat value orders").out, "db-3\n42")
         self.web.run("test -d /var/lib/p2p_admin/earlier")
+
+
+class LostCoordinatorOfADatabase(Emergency):
+    page, other_sections = LostCoordinator.page, LostCoordinator.other_sections
+
+    def writes(self) -> list[str]:
+        return self.web.read("/root/writes").split()
+
+    def await_writes(self) -> None:
+        known = len(self.writes())
+        wait_for("further writes", lambda: len(self.writes()) > known + 10)
+
+    def join(self, name: str) -> None:
+        token = self.laptop.run("p2p_admin token join -q").out
+        self.hosts[name].run(f"p2p_admin setup worker --coord {self.values['10.0.0.8']}:8001 --join-token-file - --allow-root",
+                             token)
+
+    def restart_the_others_while_its_node_is_stopped(self) -> None:
+        self.db.run("systemctl stop p2p-admin@worker")
+        self.web.run("systemctl stop p2p-admin@worker")
+        self.ctl.run("systemctl restart p2p-admin@coordinator")
+        self.web.run("systemctl start p2p-admin@worker")
+        wait_for("the proxy's node", lambda: self.laptop.succeeds("p2p_admin call system.ping --node web-1"))
+        self.await_writes()
+        self.db.run("systemctl start p2p-admin@worker")
+
+    def test_without_a_backup_it_stays_listed_and_keeps_every_row(self) -> None:
+        self.web, self.db, spare = self.set_up_cluster("web-1", "db-2", "db-1")
+        self.laptop.run("p2p_admin config set endpoints.write=true --node web-1 --yes")
+        self.deploy("orders", ORDERS, "--node db-2")
+        self.deploy("thumbnails", IDLE, "--node db-1")
+        wait_for("its address", lambda: self.web.succeeds("grep :7000 /var/lib/p2p_admin-endpoints/haproxy.cfg"))
+        self.web.put("/root/writer.sh", WRITER)
+        self.web.run("touch /root/writes && systemd-run -u writer sh /root/writer.sh")
+        self.restart_the_others_while_its_node_is_stopped()
+
+        self.ctl.power_off()
+        self.values["10.0.0.8"] = self.replace("ctl-1").address
+        self.follow("If you have no backup")
+        self.await_writes()
+        for name in "db-2", "db-1":
+            self.join(name)
+        deploy = "p2p_admin deploy /root/orders --healthy-for 0s "
+        self.assertIn("its data on db-2 would stay behind", self.laptop.run(deploy + "--node db-1 --accept removal", code=1).err)
+        self.db.run("touch /etc/migration-fails")
+        self.assertFalse(self.laptop.succeeds(deploy + "--copies 1 --node db-1,db-2"))
+        wait_for("the rollback", lambda: "rolled_back" in self.laptop.run("p2p_admin deploy ls orders -o json").out)
+        self.laptop.run("p2p_admin deploy rm thumbnails --yes")
+        wait_for("the removal", lambda: not spare.succeeds("pgrep -fx 'sleep infinity'"))
+        self.await_writes()
+        self.assertEqual([each for each in self.writes() if not each.isdigit()], [])
+
+        self.db.run("rm /etc/migration-fails")
+        self.laptop.run(deploy + "--copies 1 --node db-1,db-2")
+        self.assertIn("--accept data:orders", self.laptop.run("p2p_admin deploy scale orders 2", code=1).err)
+        self.await_writes()
+        self.web.run("touch /root/stop; while systemctl -q is-active writer; do sleep 0.1; done")
+        confirmed = [int(each) for each in self.writes() if each.isdigit()]
+        self.assertEqual(confirmed, list(range(1, int(self.db.run("redis-cli -p 7000 llen rows").out) + 1)))
+        self.assertFalse(spare.succeeds("pgrep -x redis-server"))
+        self.laptop.run("p2p_admin deploy scale orders 2 --healthy-for 0s --accept data:orders")
+        self.assertEqual(spare.run("redis-cli -p 7000 llen rows").out, "0\n")
 
 
 class LostMajority(Emergency):
