@@ -133,6 +133,14 @@ class Deployments(ApplyCase):
         self.apply(entry("api", 'select = { service = "db" }'))
         self.assertEqual(list(self.exported()["deployments"]), ["db", "api"])
 
+    def test_the_export_lists_services_in_the_order_in_which_they_have_first_worked(self):
+        self.folder("files/failing", "exit 1\n")
+        self.assertNotEqual(self.ran_apply(entry("notes", folder="files/failing"), "--yes").returncode, 0)
+        self.apply(entry("notes_db") + entry("notes"))
+        self.folder("files/v2", RUNS + "# later\n")
+        self.apply(entry("notes_db", folder="files/v2"))
+        self.assertEqual(list(self.exported()["deployments"]), ["notes_db", "notes"])
+
     def test_a_bad_entry_is_refused_with_its_line(self):
         self.refused(entry("a", "canary = true"), "unknown member canary", at="canary")
         self.refused(entry("a", "copies = 0"), "expected a number", at="copies")

@@ -172,8 +172,13 @@ class LostCoordinator(Emergency):
         self.web.put(DATA.format("shop") + "/orders", "42")
         self.lose_the_coordinator()
         self.follow("If you have no backup")
+        wait_for("the node to look at it", lambda: "DB_HOST" in self.web.run("p2p_admin status", code=None).out)
+        self.assertEqual(self.web.run("curl -s localhost:8080/version").out, "good")
 
         self.laptop.run("p2p_admin var set DB_HOST=db-3 --node web-1 --for shop --healthy-for 0s")
+        self.laptop.put("/root/shop/service.toml", '[program]\nrun = ["false"]\nport = 8080\n')
+        self.assertFalse(self.laptop.succeeds("p2p_admin deploy /root/shop --node web-1 --healthy-for 0s"))
+        wait_for("the inherited version", lambda: self.web.run("curl -s localhost:8080/version", code=None).out == "good")
         self.deploy("shop", SHOP.format("DB_HOST"), "--node web-1")
         self.assertEqual(self.web.run(f"cd {DATA.format('shop')}; cat value orders").out, "db-3\n42")
         self.web.run("test -d /var/lib/p2p_admin/earlier")
