@@ -31,6 +31,7 @@
 #include "framework/service_registry.hpp"
 #include "hosting/service_actions.hpp"
 #include "hosting/service_loader.hpp"
+#include "hosting/tasks/remembered_name.hpp"
 
 namespace p2p {
 namespace {
@@ -137,7 +138,11 @@ ServiceKeeper::Loaded loaded_copy(DeployContext& node, const DataWatch& data, co
   loaded.has_data = data.sight(name).has_files;
   const ServiceSlot* const slot = node.services.find_folder(name);
   if (slot == nullptr) return loaded;
-  if (slot->service != name) loaded.name = slot->service;
+  // A copy that has been disabled since the node's start has never told its name.
+  const bool may_lack_name = slot->service == name && node.loader.is_disabled(name);
+  const std::string service =
+      may_lack_name ? remembered_name({.folder = node.state.path() / node.home}, name) : slot->service;
+  if (service != name) loaded.name = service;
   if (slot->running != nullptr) loaded.why_shared = slot->running->instance().confinement().why_shared;
   loaded.is_in_process = slot->running != nullptr && slot->running->instance().isolation() == "in_process";
   const bool runs = slot->status == ServiceStatus::running && slot->running != nullptr &&
@@ -271,12 +276,13 @@ class DeployFeature final : public Feature {
         data_ledger_(node, table_, data_, keeper_),
         fleet_(node, table_, keeper_, data_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
-        data_lookup_(node, table_, fleet_, store),
+        data_lookup_(node, table_, fleet_, store, restored_),
         confirmation_(node, table_),
         boot_(node, table_, confirmation_, keeper_, [this] { local_.keep(); }),
         local_(node, table_, fleet_, keeper_, boot_),
-        releases_(node, table_, keeper_, store, versions_.fetches()),
+        releases_(node, table_, keeper_, store, versions_.fetches(), restored_),
         stateful_starts_(node, table_, confirmation_, fleet_, keeper_),
+        restored_(node, table_),
         copy_changes_(node, table_, fleet_, replicas_),
         rollouts_(node, table_, fleet_, keeper_, placements_, local_),
         scheduler_(node, table_, fleet_),
@@ -315,6 +321,7 @@ class DeployFeature final : public Feature {
     if (!has_changed) rollouts_.tick();  // otherwise `table_changed` has just followed them
     running_packages_.tick(table_.snapshot());
     data_ledger_.tick();
+    restored_.tick();
     releases_.keep();
     if (node_.leadership.signer().may_sign()) replicas_.keep(needed_packages(table_.snapshot()));
   }
@@ -400,6 +407,7 @@ class DeployFeature final : public Feature {
   LocalServices local_;
   LocalReleases releases_;
   StatefulStarts stateful_starts_;
+  RestoredReleases restored_;
   CopyChanges copy_changes_;
   RolloutRunner rollouts_;
   CopyScheduler scheduler_;

@@ -5,6 +5,7 @@
 #include "host/launcher_client.hpp"
 #include "hosting/accounts/account_record.hpp"
 #include "hosting/services_folder.hpp"
+#include "hosting/tasks/remembered_name.hpp"
 #include "launcher/data_folder.hpp"
 
 namespace p2p {
@@ -31,7 +32,8 @@ void ServicesFolder::look_for_data(const std::string& folder, DataDone done) {
   const auto look = [policy = settings_.accounts, folder,
                      name = slot == nullptr || slot->service.empty() ? folder : slot->service,
                      is_running = slot != nullptr && slot->running != nullptr] {
-    return look_in_shared_folder(policy, folder, name, is_running);
+    const std::string former = is_running || name != folder ? "" : remembered_name(policy, folder);
+    return look_in_shared_folder(policy, folder, former.empty() ? name : former, is_running);
   };
   run_on_pool(
       loop_, alive_, look,

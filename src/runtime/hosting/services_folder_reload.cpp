@@ -20,6 +20,7 @@
 #include "hosting/libraries/library.hpp"
 #include "hosting/services_folder.hpp"
 #include "hosting/settings/misplaced_settings.hpp"
+#include "hosting/tasks/remembered_name.hpp"
 
 namespace p2p {
 namespace {
@@ -484,6 +485,11 @@ void ServicesFolder::register_service(Folder& at, ExaminationResult& result,
     return on_failure(at, std::move(entered.error()));
   }
   note_loaded(at, result);
+  // A running version keeps its name.
+  if (const ServiceSlot* const slot = registry_.find_folder(at.name);
+      slot == nullptr || slot->running == nullptr)
+    if (auto saved = remember_name(settings_.accounts, at.name, instance->name()); !saved)
+      log_.warn("Hosting", "{}: its name cannot be saved: {}", at.name, saved.error().message());
   registry_.offer(at.name, std::move(instance), std::move(result.settings));
   registry_.folder_reports().report_program(at.name, std::move(result.program));
   on_work_done(at);

@@ -138,6 +138,7 @@ Result<void> Runner::unpack(RunnerMessage& order) {
 
 Result<void> Runner::host_task(RunnerMessage& order) {
   task_ = std::make_unique<TaskHost>(loop_, order, folder_);
+  folder_ = task_->folder();
   if (auto unpacked = unpack(order); !unpacked) return unpacked;
   if (auto started = task_->start(order); !started) return started;
   send({"started"});

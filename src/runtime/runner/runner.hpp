@@ -43,7 +43,7 @@ class Runner {
   UniqueFd node_;
   const uid_t node_uid_;
   const UniqueFd signals_;
-  const std::string folder_;
+  std::string folder_;
   std::optional<FdWatch> node_watch_;
   FdWatch signal_watch_;
   UniqueFd lifeline_;

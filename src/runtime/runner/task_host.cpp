@@ -6,9 +6,11 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "base/files/file_io.hpp"
+#include "base/files/free_room.hpp"
 #include "base/json/json.hpp"
 #include "base/processes/process_limits.hpp"
 #include "base/processes/spawn.hpp"
@@ -21,13 +23,32 @@ constexpr std::size_t max_task_order = std::size_t{16} << 20;
 constexpr std::chrono::seconds task_limit_interval{1};
 constexpr std::int64_t own_task_processes = 3;  // the runner, the task, and the guard of its command
 
+/// The command may be meant to free a full disk.
+std::string folder_with_room(const RunnerMessage& order, const std::string& given) {
+  constexpr std::uint64_t usual_compression = 4;
+  std::uint64_t bytes = 0;
+  for (const UniqueFd& file : order.descriptors)
+    if (struct stat facts{}; ::fstat(file.get(), &facts) == 0 && S_ISREG(facts.st_mode))
+      bytes += static_cast<std::uint64_t>(facts.st_size) * usual_compression;
+  if (::access(given.c_str(), W_OK) == 0 && !prefers_memory(given, bytes)) return given;
+  std::string in_memory = std::string(memory_folder) + "/p2p-task-XXXXXX";
+  return ::mkdtemp(in_memory.data()) != nullptr ? in_memory : given;
+}
+
+std::string working_folder_of(const RunnerMessage& order, const std::string& given, const std::string& used) {
+  const std::string directory = order.text("directory");
+  return directory == given || directory.starts_with(given + '/') ? used + directory.substr(given.size())
+                                                                  : directory;
+}
+
 }  // namespace
 
 TaskHost::TaskHost(Loop& loop, RunnerMessage& order, std::string folder)
     : loop_(loop),
-      folder_(std::move(folder)),
+      given_folder_(std::move(folder)),
+      folder_(folder_with_room(order, given_folder_)),
       // No service can have this name.
-      place_{order.text("directory"), folder_ + "/.secrets", order.all("variable")},
+      place_{working_folder_of(order, given_folder_, folder_), folder_ + "/.secrets", order.all("variable")},
       lock_(order.take_descriptor("lock")),
       polled_{.memory_mib = order.number("polled_memory_mib"),
               .cpu_percent = order.number("polled_cpu_percent"),
@@ -40,6 +61,7 @@ TaskHost::~TaskHost() {
   place_.remove_secrets();
   std::error_code ignored;
   std::filesystem::remove_all(folder_, ignored);
+  std::filesystem::remove_all(given_folder_, ignored);
 }
 
 Result<void> TaskHost::start(RunnerMessage& order) {

@@ -16,12 +16,14 @@ namespace p2p {
 
 class TaskHost {
  public:
-  /// `folder`: the runner's private one.
+  /// `folder`: the runner's private one. If that is missing or its disk is full, the task gets one in memory.
   TaskHost(Loop& loop, RunnerMessage& order, std::string folder);
   TaskHost(const TaskHost&) = delete;
   TaskHost& operator=(const TaskHost&) = delete;
   ~TaskHost();
 
+  /// Where its files are to be unpacked.
+  [[nodiscard]] const std::string& folder() const noexcept { return folder_; }
   [[nodiscard]] Result<void> start(RunnerMessage& order);
   [[nodiscard]] bool has_started() const noexcept { return task_ != 0; }
   /// Passes SIGTERM on.
@@ -33,7 +35,7 @@ class TaskHost {
   void check_limits();
 
   Loop& loop_;
-  const std::string folder_;
+  const std::string given_folder_, folder_;
   const ProgramPlace place_;
   const UniqueFd lock_;
   const ProcessSettings::Limits polled_;

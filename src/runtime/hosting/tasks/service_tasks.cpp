@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/files/file_io.hpp"
+#include "base/files/free_room.hpp"
 #include "base/json/json.hpp"
 #include "base/threads/pool_job.hpp"
 #include "host/task_runner.hpp"
@@ -14,6 +15,7 @@
 #include "hosting/folder/folder_check.hpp"
 #include "hosting/folder/remove_tree.hpp"
 #include "hosting/processes/pip_task.hpp"
+#include "hosting/tasks/remembered_name.hpp"
 #include "hosting/tasks/task_plan.hpp"
 
 namespace p2p {
@@ -43,9 +45,8 @@ fs::path numbered_task_folder(const fs::path& root, std::uint32_t number) {
   return root / ("task-" + std::to_string(number));
 }
 
-Result<SharedTaskPlace> make_task_place(const fs::path& root, const fs::path& data, std::uint32_t number) {
-  for (const fs::path& folder : {root, data.parent_path(), data})
-    if (auto made = make_private_folder(folder); !made) return fail(made.error());
+Result<SharedTaskPlace> make_place_on_disk(const fs::path& root, const fs::path& data, std::uint32_t number) {
+  if (auto made = make_private_folder(root); !made) return fail(made.error());
   const UniqueFd root_lock = lock_task_folder(root, LOCK_EX);
   if (!root_lock) return system_failure(root.native(), "lock");
   remove_unlocked_task_folders(root);
@@ -56,6 +57,16 @@ Result<SharedTaskPlace> make_task_place(const fs::path& root, const fs::path& da
   UniqueFd lock = lock_task_folder(folder, LOCK_EX);
   if (!lock) return system_failure(folder, "lock");
   return SharedTaskPlace{.data = data, .folder = folder, .lock = std::move(lock)};
+}
+
+/// Without room even for a folder, it is made in memory. `kill` could not find a task with a number there.
+Result<SharedTaskPlace> make_task_place(const fs::path& root, const fs::path& data, std::uint32_t number) {
+  for (const fs::path& folder : {data.parent_path(), data})
+    if (auto made = make_private_folder(folder); !made) return fail(made.error());
+  Result<SharedTaskPlace> on_disk = make_place_on_disk(root, data, number);
+  std::string folder = std::string(memory_folder) + "/p2p-task-XXXXXX";
+  if (on_disk || number != 0 || ::mkdtemp(folder.data()) == nullptr) return on_disk;
+  return SharedTaskPlace{.data = data, .folder = folder, .lock = lock_task_folder(folder, LOCK_EX)};
 }
 
 /// The service must later find what a task writes under its account, even if the launcher is off by then. A service that
@@ -118,9 +129,11 @@ void ServiceTasks::start(Request request, Done done) {
   const std::string& other = start->request.other_version;
   const fs::path files =
       fs::absolute(other.empty() ? settings_.services_dir + '/' + folder : other, ignored).lexically_normal();
-  const bool knows_name = slot != nullptr && !slot->service.empty();
+  // Until its code is loaded, a service is listed under the name of its folder.
+  const bool is_loaded =
+      slot != nullptr && !slot->service.empty() && (slot->is_occupied() || slot->service != folder);
   start->source = {.service = folder,
-                   .name = knows_name ? slot->service : folder,
+                   .name = is_loaded ? slot->service : remembered_name(settings_.accounts, folder),
                    .files = files.has_filename() ? files : files.parent_path(),
                    .is_installed = other.empty(),
                    .needs_only_data = start->request.needs_only_data,
@@ -128,14 +141,16 @@ void ServiceTasks::start(Request request, Done done) {
                    .search_path = settings_.hosts.path(),
                    .environments = settings_.hosts.environments};
   if (!start->request.needs_only_data) return check_data(start);
-  knows_name ? enqueue(start) : find_place(start);
+  if (slot != nullptr) return enqueue(start);
+  find_place(start);
 }
 
 /// A failure matters only if the plan finds neither files nor data here.
 void ServiceTasks::find_place(const StartPtr& start) {
   auto take = [this, alive = std::weak_ptr(alive_), start](const Result<DataPlace>& place) {
     if (alive.expired()) return;
-    if (place) start->source.name = place->name;
+    // The writer gives the folder's name if it knows no other.
+    if (place && place->name != start->source.service) start->source.name = place->name;
     start->source.deployed_isolation = place ? Result<Isolation>(place->isolation) : fail(place.error());
     enqueue(start);
   };
@@ -193,6 +208,26 @@ void ServiceTasks::plan_next() {
       });
 }
 
+/// A command may start with a guessed folder, because it is the way to find out why a service does not load.
+Result<void> ServiceTasks::check_data_folder(Start& start) const {
+  const std::string unknown =
+      "its data folder is not known, because its code has not been loaded on this machine yet";
+  if (!start.request.needs_only_data) {
+    if (start.plan.is_name_guessed && start.warning.empty())
+      start.warning = start.source.service + ": " + unknown +
+                      "; DATA_DIR is right only if the service has the name of its folder";
+    return {};
+  }
+  if (start.plan.is_name_guessed)
+    return fail(Errc::conflict, unknown + "; enable the service, or fix what keeps it from loading");
+  // Two folders can hold the same service. Holding the one that is not used would not stop the copy that has the data open.
+  const ServiceSlot* const user = registry_.find(start.plan.name);
+  if (start.plan.has_own_account || user == nullptr || !user->is_occupied() ||
+      user->folder == start.source.service)
+    return {};
+  return fail(Errc::conflict, "its data is in use by the folder " + user->folder + "; name that one instead");
+}
+
 /// A command can do all that the service's own code can, and a service may load code from its data. So the same conditions apply as to an owner's deployment.
 Result<void> ServiceTasks::check_for_owner(const Start& start) const {
   const auto& owned = start.request.owned_services;
@@ -215,6 +250,7 @@ Result<void> ServiceTasks::check_for_owner(const Start& start) const {
 
 void ServiceTasks::on_planned(const StartPtr& start) {
   if (auto allowed = check_for_owner(*start); !allowed) return start->finish(allowed);
+  if (auto usable = check_data_folder(*start); !usable) return start->finish(usable);
   TaskPlan& plan = start->plan;
   const ProcessSettings& process = plan.settings.process;
   // A version that is not installed yet has inherited no types.
@@ -293,7 +329,7 @@ void ServiceTasks::run(const StartPtr& start) {
   run_on_pool(
       loop_, alive_,
       [root = settings_.hosts.run_dir + "/tasks",
-       data = AccountRecord(settings_.accounts, start->source.name).old_data(),
+       data = AccountRecord(settings_.accounts, start->plan.name).old_data(),
        number = start->request.number] { return make_task_place(root, data, number); },
       [this, start, started](Result<SharedTaskPlace> place) {
         if (!place) return start->finish(fail(place.error()));

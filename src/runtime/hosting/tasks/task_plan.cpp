@@ -3,10 +3,13 @@
 #include <filesystem>
 
 #include "archive/package.hpp"
+#include "base/files/free_room.hpp"
 #include "base/files/read_text.hpp"
+#include "base/files/transient_error.hpp"
 #include "hosting/accounts/account_record.hpp"
 #include "hosting/processes/pip_task.hpp"
 #include "hosting/settings/service_toml.hpp"
+#include "launcher/launch_request.hpp"
 
 namespace p2p {
 namespace {
@@ -35,7 +38,7 @@ ServiceSource::Kind kind_of_task_files(const ServiceSettings& settings, const Fo
 /// Until the first start under its own account has copied it, the data is still that of the node's account.
 bool has_unmoved_data(const TaskSource& source) {
   const AccountRecord record(source.accounts, source.service);
-  return !record.exists() && has_data(AccountRecord(source.accounts, source.name).old_data());
+  return !record.exists() && has_data(AccountRecord(source.accounts, source.service, source.name).old_data());
 }
 
 AccountFacts account_facts_of(const TaskSource& source) {
@@ -86,7 +89,11 @@ HostingResult<void> plan_task_packages(const TaskSource& source, TaskPlan& plan)
   }
   if (auto checked = check_pip_variables(inputs, source.service, source.accounts); !checked) return checked;
   plan.environment = account_environment_for(requirements, inputs, python, source.search_path, source.files);
-  plan.needs_pip = plan.environment.has_value();  // only its unit sees whether it is ready
+  // Only its unit sees whether it is ready. On a full disk, even that look would fail, and the task makes do with what is there.
+  constexpr std::uint64_t room_for_pip = std::uint64_t{16} << 20;
+  const bool is_disk_full =
+      std::min(free_room(source.accounts.folder), free_room(launcher::cache_root)) < room_for_pip;
+  plan.needs_pip = plan.environment && !(source.is_installed && is_disk_full);
   return {};
 }
 
@@ -100,7 +107,12 @@ HostingResult<void> plan_task_files(const TaskSource& source, const FolderListin
     plan.directory = files;
     return {};
   }
-  const auto package = pack_service(source.accounts, files.parent_path(), listing);
+  auto package = pack_service(source.accounts, files.parent_path(), listing);
+  // The command may be meant to free a full disk.
+  if (!package && names_transient_error(package.error().message))
+    if (auto in_memory = pack_service({.port = source.accounts.port, .folder = memory_folder},
+                                      files.parent_path(), listing))
+      package = *std::move(in_memory);
   if (!package) return failed_step(package.error());
   plan.files = package->spec;
   plan.files.service = plan.files.archives.front().name = source.service;
@@ -133,17 +145,22 @@ HostingResult<TaskPlan> plan_with_files(const TaskSource& source, const FolderLi
 
 }  // namespace
 
-Result<TaskPlan> plan_task(const TaskSource& source) {
+Result<TaskPlan> plan_task(TaskSource source) {
   for (int attempt = 0; attempt < task_plan_attempts; ++attempt) {
     const FolderListing listing = list_task_files(source);
     if (!source.needs_only_data && !listing.problem && !listing.has_program())
       return fail(Errc::service_not_found,
                   "this machine does not have the service; see where it is with `p2p_admin services`");
+    if (listing.is_program) source.name = source.service;
     HostingResult<TaskPlan> plan =
         source.needs_only_data ? plan_for_data(source, listing) : plan_with_files(source, listing);
     // An update meanwhile may have mixed the files of two versions.
     if (!source.needs_only_data && list_task_files(source).stamp != listing.stamp) continue;
     if (!plan) return fail(Errc::unavailable, plan.error().text());
+    // Only its code says what a service is called. Data under the folder's name shows that this is the one.
+    plan->name = source.name.empty() ? source.service : source.name;
+    plan->is_name_guessed =
+        source.name.empty() && listing.has_program() && !plan->has_own_account && !has_unmoved_data(source);
     return *std::move(plan);
   }
   return fail(Errc::unavailable,

@@ -14,7 +14,7 @@ namespace p2p {
 
 struct TaskSource {
   std::string service{};      ///< the name of its folder among the services
-  std::string name{};         ///< as in DataPlace
+  std::string name{};         ///< as in DataPlace; empty if it is not known
   std::string files{};        ///< the path of the version's folder
   bool is_installed = false;  ///< that folder is the one among the services
   bool needs_only_data = false;
@@ -26,7 +26,9 @@ struct TaskSource {
 
 struct TaskPlan {
   bool has_own_account = false;
-  ServiceSettings settings{};  ///< without the values of its variables
+  std::string name{};            ///< as in DataPlace
+  bool is_name_guessed = false;  ///< the service may read another data folder
+  ServiceSettings settings{};    ///< without the values of its variables
   ServiceSource::Kind kind = ServiceSource::Kind::none;
   AccountSpec files{};      ///< it has no archive with `needs_only_data` or `directory`
   std::string directory{};  ///< of a task that uses the service's folder itself, and no copy
@@ -37,6 +39,6 @@ struct TaskPlan {
 };
 
 /// service_not_found if the folder has no service.
-[[nodiscard]] Result<TaskPlan> plan_task(const TaskSource& source);
+[[nodiscard]] Result<TaskPlan> plan_task(TaskSource source);
 
 }  // namespace p2p
