@@ -22,6 +22,18 @@ class DeployedData {
   /// Asks the writer, because this node may not be allowed to download the package.
   virtual void find_place(const std::string& folder, std::function<void(Result<DataPlace>)> done) = 0;
 
+  /// Call it before the data is replaced. From then on, the copy starts only after its release command has succeeded, also
+  /// after a restart of the node.
+  [[nodiscard]] virtual Result<void> expect_restore(const std::string& folder) = 0;
+  /// Call it when the service is no longer held. If the data was replaced and the service is installed, the command starts.
+  virtual void end_restore(const std::string& folder, bool is_replaced) = 0;
+  /// False while that command runs, and an error if it has not succeeded.
+  [[nodiscard]] virtual Result<bool> has_released(const std::string& folder) const = 0;
+
+  /// These two are as `is_trying` and `check_restart` in Variables.
+  [[nodiscard]] virtual bool is_trying_variables(const std::string& folder) const = 0;
+  [[nodiscard]] virtual Result<void> check_variables(const std::string& folder) const = 0;
+
  protected:
   ~DeployedData() = default;
 };

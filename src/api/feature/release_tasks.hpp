@@ -19,7 +19,7 @@ class ReleaseTasks {
  public:
   struct Order {
     std::string id, service;
-    std::string folder;                ///< with the files of the new version
+    std::string folder;                ///< with the files of the new version; empty: the installed one
     std::vector<std::string> command;  ///< as in service.toml, before its variables are expanded
     std::chrono::milliseconds timeout;
   };

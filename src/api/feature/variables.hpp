@@ -53,6 +53,10 @@ class Variables {
       const std::vector<NodeRow>& relabelled) const = 0;
   /// Fetches this machine's own values after its labels have changed. `done` may run inside the call.
   virtual void follow_labels(std::function<void(Result<void>)> done) = 0;
+  /// Whether this machine's copy of the service is trying a change, or is about to. Stopping it would undo that change.
+  [[nodiscard]] virtual bool is_trying(const std::string& folder) const = 0;
+  /// conflict if this machine's running copy would not get the values that it has now if it started again.
+  [[nodiscard]] virtual Result<void> check_restart(const std::string& folder) const = 0;
   /// Deletes this machine's own values. Call it when the machine learns that it was removed from the cluster.
   virtual void erase_own() = 0;
 

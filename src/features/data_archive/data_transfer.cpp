@@ -1,6 +1,7 @@
 #include "data_archive/data_transfer.hpp"
 
 #include "base/text/cut_text.hpp"
+#include "data_archive/restart_check.hpp"
 #include "feature/deployed_data.hpp"
 #include "feature/placements.hpp"
 #include "hosting/services_folder.hpp"
@@ -27,17 +28,14 @@ bool is_in_rollout(const DataArchiveContext& node, const std::string& folder) {
          (node.placements->is_rolling(folder) && is_up_or_starting(node, folder));
 }
 
+bool is_changing(const DataArchiveContext& node, const std::string& folder) {
+  return is_in_rollout(node, folder) || node.deployed_data->is_trying_variables(folder);
+}
+
 }  // namespace
 
 Result<void> check_may_stop(const DataArchiveContext& node, const std::string& folder) {
-  if (is_in_rollout(node, folder))
-    return fail(Errc::conflict,
-                folder + ": a rollout or its release command is running; try again when it has ended");
-  const ServiceSlot* const slot = node.services.find_folder(folder);
-  if (slot == nullptr || slot->running == nullptr || !(slot->pending || slot->update_reason)) return {};
-  return fail(Errc::conflict, folder +
-                                  ": its last update has failed or awaits a reload, so the running version "
-                                  "could not be started again; reload or disable the service first");
+  return is_changing(node, folder) ? Result<void>() : check_could_restart(node, folder);
 }
 
 DataTransfer::DataTransfer(DataArchiveContext& node, Loop& loop, UnfinishedRestores& restores, Order order,
@@ -108,15 +106,20 @@ void DataTransfer::check_later() {
 void DataTransfer::check() {
   if (phase_ == Phase::stopping) return check_stop();
   if (phase_ == Phase::starting) return check_start();
-  if (is_in_rollout(node_, order_.folder) && node_.clock.now() - phase_began_ < longest_wait_for_rollout)
+  if (is_changing(node_, order_.folder) && node_.clock.now() - phase_began_ < longest_wait_for_rollout)
     return check_later();
   begin_stop();
 }
 
 void DataTransfer::begin_stop() {
-  Result<void> possible = check_may_stop(node_, order_.folder);
+  Result<void> possible = check_could_restart(node_, order_.folder);
+  if (is_changing(node_, order_.folder))
+    possible = fail(Errc::conflict, order_.folder +
+                                        ": a rollout, its release command or a change of its variables is "
+                                        "running; try again when it has ended");
   if (possible && is_restore())
     possible = restores_.note(order_.folder, UnfinishedRestores::Stage::replacing);
+  if (possible && is_restore()) possible = node_.deployed_data->expect_restore(order_.folder);
   if (!possible) {
     phase_ = Phase::open;
     return respond(fail(possible.error()));
@@ -151,6 +154,7 @@ void DataTransfer::finish(const Value& report) {
   restores_.forget(order_.folder);
   if (is_restore() && !has_failed_) restores_.await_move(order_.folder);
   node_.services_folder.release(order_.folder);
+  if (is_restore()) node_.deployed_data->end_restore(order_.folder, !has_failed_);
   // A copy that has just moved away is still installed here, but must not start.
   if (node_.deployed_data->stays_elsewhere(order_.folder)) return conclude(Value("absent"));
   const bool is_start_awaited = has_stopped_copy_ || (is_restore() && !has_failed_);
@@ -162,6 +166,9 @@ void DataTransfer::finish(const Value& report) {
 void DataTransfer::check_start() {
   const std::string& folder = order_.folder;
   const ServiceSlot* const slot = node_.services.find_folder(folder);
+  const Result<bool> is_released = node_.deployed_data->has_released(folder);
+  if (!is_released) return conclude(fail(is_released.error()));
+  if (!*is_released) return enter(Phase::starting);  // the command has a time limit of its own
   const auto waited = node_.clock.now() - phase_began_;
   if (waited >= longest_wait_for_copy) return conclude(fail(Errc::timeout, "it is still starting"));
   if (node_.services_folder.is_busy(folder)) return check_later();

@@ -3,7 +3,8 @@
 //
 //   {"op": "receive"}                               a restore is about to write; it is recorded as unfinished
 //   {"op": "stop"}                                  the response comes when the copy has stopped, with `was_running` and perhaps a `warning`
-//   {"op": "finish", "entries", "bytes", "error"}   the data folder is consistent; the response has the copy's `state`
+//   {"op": "finish", "entries", "bytes", "error"}   the data folder is consistent; the response has the copy's `state`, and
+//                                                   after a restore it waits for the release command
 //   {"op": "receipt", "error"}                      after a successful `finish` of a backup: whether the client has the archive
 //
 // However the task ends, the copy is started again. A hold is only in memory, so it also ends with the node.
@@ -20,7 +21,7 @@
 
 namespace p2p {
 
-/// conflict if stopping the copy now would make a rollout fail, or if the running version could not be started again.
+/// conflict if the copy could not be started again. While it is being changed, that is checked later, when the transfer has waited.
 [[nodiscard]] Result<void> check_may_stop(const DataArchiveContext& node, const std::string& folder);
 
 class DataTransfer {

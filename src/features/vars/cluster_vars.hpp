@@ -43,6 +43,12 @@ class ClusterVars final : public Variables {
   [[nodiscard]] Result<ResolvedVar> resolve(const std::string& machine, const std::string& name) override;
   [[nodiscard]] std::size_t count_missing(const std::string& machine,
                                           const std::string& service) const override;
+  [[nodiscard]] bool is_trying(const std::string& folder) const override {
+    return own_.services().is_trying(folder);
+  }
+  [[nodiscard]] Result<void> check_restart(const std::string& folder) const override {
+    return own_.services().check_restart(folder);
+  }
   [[nodiscard]] std::vector<std::string> secrets_of(const RuleMachine& machine) const override;
   [[nodiscard]] std::vector<SharedSecret> shared_secrets(
       const std::string& service, const std::vector<std::string>& machines) const override;

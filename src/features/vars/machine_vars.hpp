@@ -49,6 +49,7 @@ class MachineVars {
   /// A VarReport. With the `version` of a table it first fetches that, and checks the services.
   void report(const Value& request, NodeDone done);
   [[nodiscard]] std::vector<FeatureProblem> problems() const;
+  [[nodiscard]] const ServiceVars& services() const { return services_; }
 
  private:
   void load();

@@ -201,7 +201,63 @@ void ServiceVars::note_versions(const std::string& folder, Reader& reader) const
       reader.versions[key] = (*entry_for(folder, name))->version;
 }
 
+bool ServiceVars::is_on_hold(const std::string& folder) const {
+  const ServiceSlot* const slot = node_.services.find_folder(folder);
+  if (slot == nullptr || slot->order == ServiceSlot::Order::remove || node_.loader.is_disabled(folder))
+    return false;
+  return node_.loader.is_held(folder) ||
+         (slot->order == ServiceSlot::Order::disable && slot->lease == ServiceSlot::Lease::none &&
+          (node_.loader.is_busy(folder) || slot->status == ServiceStatus::starting));
+}
+
+/// `entries` are only borrowed.
+std::set<std::string> ServiceVars::readers_touched_by(VarEntries& entries) {
+  std::set<std::string> touched;
+  for (const auto& [folder, reader] : readers_) {
+    const std::string mark = mark_of(folder);
+    entries_.swap(entries);
+    if (mark_of(folder) != mark) touched.insert(folder);
+    entries_.swap(entries);
+  }
+  return touched;
+}
+
+/// A value that is still on trial must not decide whether a copy returns from its backup:
+///
+///  1. A backup holds db, and a change gives it a value with which it cannot start.
+///  2. The backup ends, and db starts with the value that it had. The backup succeeds.
+///  3. Only now does db try the new value, and the change is undone as usual.
 void ServiceVars::use(VarEntries entries, std::int64_t change, bool is_trial) {
+  const bool was_postponed = std::exchange(postponed_, std::nullopt).has_value();
+  std::set<std::string> touched = is_trial ? readers_touched_by(entries) : std::set<std::string>();
+  const auto must_wait = [&](const std::string& folder) {
+    return is_on_hold(folder) || (was_postponed && is_busy(folder));
+  };
+  if (std::ranges::none_of(touched, must_wait)) return apply(std::move(entries), change, is_trial);
+  postponed_ = {std::move(entries), change, std::move(touched)};
+}
+
+bool ServiceVars::is_trying(const std::string& folder) const {
+  if (postponed_ && postponed_->readers.contains(folder)) return true;
+  const auto reader = readers_.find(folder);
+  return is_trial_ && reader != readers_.end() && reader->second.is_on_trial &&
+         reader->second.touched_by == change_;
+}
+
+Result<void> ServiceVars::check_restart(const std::string& folder) const {
+  const ServiceSlot* const slot = node_.services.find_folder(folder);
+  if (slot == nullptr || slot->running == nullptr) return {};
+  ServiceSettings next = slot->running->settings();
+  if (const std::optional<FailureReason> missing = fill(folder, next))
+    return fail(Errc::conflict, missing->message);
+  for (const auto& [key, name] : next.vars)
+    if (next.config[key] != slot->running->settings().config[key])
+      return fail(Errc::conflict,
+                  "it does not run with the present value of " + name + "; see `p2p_admin status`");
+  return {};
+}
+
+void ServiceVars::apply(VarEntries entries, std::int64_t change, bool is_trial) {
   std::map<std::string, std::string> marks;
   std::map<std::string, std::set<std::string>> unfilled;
   for (auto& [folder, reader] : readers_) {
@@ -259,10 +315,12 @@ void ServiceVars::note_owned_services() const {
 }
 
 void ServiceVars::update() {
+  if (std::optional<Postponed>& trial = postponed_) use(std::move(trial->entries), trial->change, true);
   note_owned_services();
   std::erase_if(readers_, [&](const auto& reader) {
     const ServiceSlot* const slot = node_.services.find_folder(reader.first);
-    const bool has_left = slot == nullptr || slot->order != ServiceSlot::Order::run;
+    const bool has_left =
+        slot == nullptr || (slot->order != ServiceSlot::Order::run && !is_on_hold(reader.first));
     if (has_left && reader.second.is_on_trial && reader.second.was_working &&
         reader.second.touched_by == change_)
       stopped_ = reader.first;
@@ -272,7 +330,8 @@ void ServiceVars::update() {
     const ServiceSlot& slot = *node_.services.find_folder(folder);
     // A new value may be what a program lacks that hangs in its start.
     const bool can_interrupt = slot.is_recovering() && !node_.loader.is_busy(folder);
-    if (!node_.is_stopping && (!is_busy(folder) || can_interrupt)) update(slot, reader);
+    if (!node_.is_stopping && !is_on_hold(folder) && (!is_busy(folder) || can_interrupt))
+      update(slot, reader);
   }
 }
 
@@ -437,11 +496,24 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
   node_.health.check(slot.service, std::move(conclude));
 }
 
+/// The time that has passed extends the writer's limit, so the copy still has all of that afterwards.
+VarProgress ServiceVars::wait_for_hold(const std::string& folder) {
+  if (!waits_since_) waits_since_ = node_.clock.now();
+  const auto reader = readers_.find(folder);
+  return {
+      .note = "waiting for the backup or restore of " + folder,
+      .extra_time = std::chrono::duration_cast<std::chrono::milliseconds>(node_.clock.now() - *waits_since_) +
+                    (reader == readers_.end() ? std::chrono::milliseconds() : reader->second.extra_time)};
+}
+
 void ServiceVars::judge(std::function<void(VarProgress)> done) {
   using Kind = VarProgress::Kind;
   update();
   if (!node_.loader.first_scan_done() || node_.is_stopping)
     return done({Kind::busy, "the node is starting or stopping"});
+  if (postponed_)
+    for (const std::string& folder : postponed_->readers)
+      if (is_on_hold(folder) || is_busy(folder)) return done(wait_for_hold(folder));
   if (is_trial_ && !stopped_.empty())
     return done({Kind::failed, stopped_ + " was stopped or moved while it tried the value"});
   std::vector<std::string> touched;
@@ -450,6 +522,9 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
   std::vector<std::string> awaited = touched;  // also those whose settings have not been read yet
   for (const VarEntry& entry : entries_)
     if (entry.version == change_) awaited.insert(awaited.end(), entry.services.begin(), entry.services.end());
+  for (const std::string& folder : awaited)
+    if (is_on_hold(folder)) return done(wait_for_hold(folder));
+  waits_since_.reset();
   for (const std::string& folder : awaited)
     if (is_busy(folder))
       return done({.note = busy_var_note(folder, node_.services.find_folder(folder)),

@@ -6,6 +6,8 @@
 // broken does not undo it, since it may need several changes, but leaves it incomplete. A variable that the service lacked
 // before the change does not count.
 //
+// A change waits while a backup or restore holds a service that reads it. The copy first returns with the values that it had.
+//
 // Threads: the main loop.
 #pragma once
 
@@ -29,6 +31,9 @@ class ServiceVars {
   [[nodiscard]] std::vector<VarReport::Use> uses() const;
   /// Checks the services that the latest change has touched. `done` may run inside the call.
   void judge(std::function<void(VarProgress)> done);
+  /// These two are as in Variables.
+  [[nodiscard]] bool is_trying(const std::string& folder) const;
+  [[nodiscard]] Result<void> check_restart(const std::string& folder) const;
 
  private:
   struct Reader {
@@ -47,6 +52,18 @@ class ServiceVars {
     bool has_regained_value = false;  // of its running version, by the change that has touched it
   };
 
+  /// A trial that has not begun.
+  struct Postponed {
+    VarEntries entries;
+    std::int64_t change = 0;
+    std::set<std::string> readers;  // folders
+  };
+
+  void apply(VarEntries entries, std::int64_t change, bool is_trial);
+  [[nodiscard]] std::set<std::string> readers_touched_by(VarEntries& entries);
+  /// Whether a backup or restore has stopped it, and it has not been loaded again yet.
+  [[nodiscard]] bool is_on_hold(const std::string& folder) const;
+  [[nodiscard]] VarProgress wait_for_hold(const std::string& folder);
   [[nodiscard]] Result<const VarEntry*> entry_for(const std::string& folder, const std::string& name) const;
   [[nodiscard]] std::set<std::string> names_of(const std::string& folder) const;
   [[nodiscard]] std::string mark_of(const std::string& folder) const;
@@ -82,7 +99,9 @@ class ServiceVars {
   VarEntries entries_;
   std::int64_t change_ = 0;
   bool is_trial_ = false;
-  std::string stopped_;                    // the folder of a reader that has left during the trial
+  std::string stopped_;  // the folder of a reader that has left during the trial
+  std::optional<Postponed> postponed_;
+  std::optional<Instant> waits_since_;     // for a service that is on hold
   std::map<std::string, Reader> readers_;  // by folder
 };
 

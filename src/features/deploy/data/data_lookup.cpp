@@ -35,8 +35,9 @@ Result<DataPlace> data_place_in(const Result<Value>& response) {
 
 }  // namespace
 
-DataLookup::DataLookup(DeployContext& node, DeploymentStore& table, FleetView& fleet, PackageStore store)
-    : node_(node), table_(table), fleet_(fleet), store_(std::move(store)) {
+DataLookup::DataLookup(DeployContext& node, DeploymentStore& table, FleetView& fleet, PackageStore store,
+                       RestoredReleases& restored)
+    : node_(node), table_(table), fleet_(fleet), store_(std::move(store)), restored_(restored) {
   node.peers.handle(data_place_route, [this](const PeerCall& call, NodeDone reply) {
     const Value& folder = call.body["service"];
     tell_place(folder.is_string() ? folder.as_string() : "", std::move(reply));
@@ -51,7 +52,7 @@ bool DataLookup::expects_files(std::string_view folder) const {
 bool DataLookup::is_releasing(std::string_view folder) const {
   const Deployment* const deployment = table_.snapshot().find(folder);
   const ReleaseRun* const run = deployment == nullptr ? nullptr : deployment->active_release();
-  return run != nullptr && run->node == node_.facts.node_id;
+  return (run != nullptr && run->node == node_.facts.node_id) || restored_.is_running(folder);
 }
 
 bool DataLookup::stays_elsewhere(std::string_view folder) const {

@@ -135,7 +135,7 @@ void LocalReleases::unpack(Run& run) {
 ///  2. The backup ends, and the command starts.
 ///  3. The next backup does not hold the service while the table has the command as active.
 void LocalReleases::offer_ticket(Run& run) {
-  if (node_.loader.is_held(run.service)) return;
+  if (node_.loader.is_held(run.service) || restored_.is_running(run.service)) return;
   run.phase = Phase::ready;
   run.ready_at = node_.clock.now();
   run.report.ticket = fmt::format("{:016x}", node_.random.next());
@@ -161,7 +161,7 @@ void LocalReleases::advance(Run& run, const Deployment* deployment) {
         keeper_.report(run.service).has_data == false)
       return end_unstarted(run,
                            "the service's data on this machine is missing; restore it, or accept the loss");
-    if (is_recorded) start(run);
+    if (is_recorded && !restored_.is_running(run.service)) start(run);
     return;
   }
   if (run.phase != Phase::starting && run.phase != Phase::running && run.phase != Phase::reading) return;
@@ -263,6 +263,7 @@ void LocalReleases::end(Run& run, ReleaseRun::Status status, const std::string& 
           node_.log.info("Deploy", "{}: the release command has succeeded", run.service);
         else
           node_.log.warn("Deploy", "{}: the release command has not succeeded: {}", run.service, error);
+        if (status == ReleaseRun::Status::done) restored_.note_released(run.service);
         run.phase = Phase::ended;
         run.report.status = status;
         run.report.error = error;

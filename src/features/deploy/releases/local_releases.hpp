@@ -22,6 +22,7 @@
 #include "deploy/machine/service_keeper.hpp"
 #include "deploy/packages/package_fetches.hpp"
 #include "deploy/releases/release_output.hpp"
+#include "deploy/releases/restored_releases.hpp"
 #include "deploy/table/deployment_store.hpp"
 
 namespace p2p {
@@ -29,13 +30,14 @@ namespace p2p {
 class LocalReleases {
  public:
   LocalReleases(DeployContext& node, const DeploymentStore& table, ServiceKeeper& keeper, PackageStore store,
-                PackageFetches& fetches)
+                PackageFetches& fetches, RestoredReleases& restored)
       : node_(node),
         table_(table),
         keeper_(keeper),
         folders_(node.config.services_dir),
         store_(std::move(store)),
-        fetches_(fetches) {}
+        fetches_(fetches),
+        restored_(restored) {}
 
   /// Call it once a second, and after each change of the table.
   void keep();
@@ -78,6 +80,7 @@ class LocalReleases {
   const ServiceFolders folders_;
   const PackageStore store_;
   PackageFetches& fetches_;
+  RestoredReleases& restored_;
   std::map<std::string, Run> runs_;    // by service
   std::set<std::string> without_log_;  // the removed services whose log has been deleted
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();

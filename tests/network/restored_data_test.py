@@ -1,0 +1,147 @@
+"""Restored data reaches the folder that the service reads, and gets its release command before the copy serves it."""
+
+import unittest
+from pathlib import Path
+
+from backup_kit import BackupCase
+from testbed.wire import until
+
+LEDGER = """from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    SERVICE_NAME = "accounts"
+
+    @service_method(public=True)
+    async def write(self, text: str) -> None:
+        (self.data_dir / "rows").write_text(text)
+"""
+# It logs the schema with which it starts, and migrates its data when it is asked for /migrate.
+SERVER = """import http.server, os, pathlib
+schema = pathlib.Path(os.environ["DATA_DIR"], "schema")
+if not schema.exists():
+    schema.write_text("1")
+with open(f"{schema.parent}.log", "a") as log:
+    print("start", schema.read_text().strip(), file=log)
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        if self.path == "/migrate":
+            schema.write_text("2")
+        self.send_response(200)
+        self.end_headers()
+
+http.server.HTTPServer((os.environ["HOST"], int(os.environ["PORT"])), Handler).serve_forever()
+"""
+THROUGH_PORT = 'python3 -c "import urllib.request as u; u.urlopen(\'http://$HOST:$PORT/migrate\')"'
+# The files NAME.pause and NAME.fail beside the data folder steer it.
+IN_FILES = """echo run >>"$DATA_DIR.log"; echo half >"$DATA_DIR/schema"
+while [ -e "$DATA_DIR.pause" ]; do sleep 0.1; done
+[ ! -e "$DATA_DIR.fail" ] || { echo no such table; exit 1; }
+echo 2 >"$DATA_DIR/schema"
+"""
+
+
+class RestoredData(BackupCase):
+    port = 7100
+
+    def setUp(self) -> None:
+        pass
+
+    def migrated(self, name: str, script: str) -> Path:
+        """NAME.tar is from before the version with this release command. Returns the data folder."""
+        type(self).port += 1
+        (folder := self.ctl.home / name).mkdir()
+        (folder / "server.py").write_text(SERVER)
+        (folder / "migrate.sh").write_text(script)
+        settings = f'stateful = true\n[program]\nrun = ["python3", "server.py"]\nport = {self.port}\nlinger = "0s"\n'
+        (folder / "service.toml").write_text(settings)
+        self.ctl.run("deploy", name, "--node", "db1", "--healthy-for", "0s")
+        self.works("backup", name, f"{name}.tar")
+        (folder / "service.toml").write_text(settings + 'release = ["sh", "migrate.sh"]\n')
+        self.ctl.run("deploy", name, "--node", "db1", "--healthy-for", "0s")
+        (data := self.data.with_name(name)).with_suffix(".log").write_text("")
+        return data
+
+    def events(self, data: Path) -> list[str]:
+        return data.with_suffix(".log").read_text().splitlines()
+
+    def await_events(self, data: Path, *lines: str) -> None:
+        until(lambda: self.events(data) == list(lines), lambda: f"{self.events(data)}\n{self.db1.text()[-3000:]}", 90)
+
+    def test_the_copy_starts_only_with_migrated_data_also_on_another_machine_and_if_it_was_disabled(self) -> None:
+        data = self.migrated("shop", IN_FILES)
+        self.works("restore", "shop", "shop.tar")
+        self.assertEqual(self.events(data), ["run", "start 2"])
+        self.works("disable", "shop", "--node", "db1", "--yes")
+        self.works("restore", "shop", "shop.tar")
+        self.works("enable", "shop", "--node", "db1")
+        self.await_events(data, "run", "start 2", "run", "start 2")
+        self.works("restore", "shop", "shop.tar", "--node", "db2")
+        self.assertEqual(self.events(self.db2.state / "nodes/8001/data/shop"), ["run", "start 2"])
+
+    def test_a_failed_command_fails_the_restore_and_is_repeated_only_on_request(self) -> None:
+        data = self.migrated("blog", IN_FILES)
+        data.with_suffix(".fail").touch()
+        self.assertRegex(self.works("restore", "blog", "blog.tar", code=3), "release command has failed.*no such table")
+        self.restart_node()
+        until(lambda: "release command has failed" in self.ctl.ran("status").stdout, lambda: self.ctl.ran("status"), 60)
+        self.assertEqual(self.events(data), ["run"])
+        self.ctl.run("run", "--in", "blog", "--", 'rm "$DATA_DIR.fail"')
+        self.works("restart", "blog", "--node", "db1", "--yes")
+        self.await_events(data, "run", "run", "start 2")
+
+    def test_a_command_outlasts_its_node_and_the_copy_still_waits_for_it(self) -> None:
+        data = self.migrated("wiki", IN_FILES)
+        data.with_suffix(".pause").touch()
+        with self.piped("restore", "wiki", "wiki.tar"):
+            self.await_events(data, "run")
+            self.restart_node()
+        until(lambda: "on the restored data" in self.ctl.ran("status").stdout, lambda: self.ctl.ran("status"), 60)
+        data.with_suffix(".pause").unlink()
+        self.await_events(data, "run", "start 2")
+
+    def test_a_command_that_works_through_the_port_gets_the_copy(self) -> None:
+        for name, script in ("asks", THROUGH_PORT), ("waits", f"until {THROUGH_PORT} 2>/dev/null; do sleep 1; done"):
+            with self.subTest(name):
+                data = self.migrated(name, script)
+                self.works("restore", name, f"{name}.tar")
+                self.assertEqual(self.events(data), ["start 1", "start 2"])
+
+    def test_a_copy_that_was_started_for_a_failing_command_is_never_ready_and_stops_again(self) -> None:
+        data = self.migrated("cart", f"""[ -e "$DATA_DIR.fail" ] || exit 0
+            {THROUGH_PORT.replace("migrate", "")} || exit 1
+            echo asked >>"$DATA_DIR.log"; while [ -e "$DATA_DIR.fail" ]; do sleep 0.1; done; exit 1""")
+        data.with_suffix(".fail").touch()
+        with self.piped("restore", "cart", "cart.tar") as client:
+            self.await_events(data, "start 1", "asked")
+            plan = self.ctl.ran("service", "backup", "cart", "unused.tar", "--dry-run", "-o", "json").stdout
+            self.assertRegex(plan, '"state": *"starting"')
+            data.with_suffix(".fail").unlink()
+            self.assertIn("release command has failed", client.communicate(timeout=90)[1].decode())
+        self.assertIn("Connection refused", self.ctl.run("run", "--in", "cart", "--", THROUGH_PORT, code=7))
+
+    def test_a_disabled_service_keeps_its_data_folder_when_its_node_restarts(self) -> None:
+        (folder := self.ctl.home / "ledger").mkdir()
+        (folder / "main.py").write_text(LEDGER)
+        (folder / "service.toml").write_text("stateful = true\n")
+        self.ctl.run("deploy", "ledger", "--node", "db1", "--healthy-for", "0s")
+        until(lambda: self.ctl.run("call", "accounts.write", "text=good") is not None, self.ctl.text, 30)
+        self.works("disable", "accounts", "--node", "db1", "--yes")
+        self.restart_node()
+        self.works("backup", "ledger", "ledger.tar")
+        self.ctl.run("run", "--in", "ledger", "--", 'echo damaged >"$DATA_DIR/rows"')
+        self.assertEqual((rows := self.data.with_name("accounts") / "rows").read_text(), "damaged\n")
+
+        (name := self.data.parents[1] / "names/ledger").rename(aside := name.with_name("aside"))  # 1.5.0 has no such file
+        self.assertIn("its data folder is not known", self.works("restore", "ledger", "ledger.tar", code=1))
+        self.assertIn("missing", self.ctl.run("run", "--in", "ledger", "--", "true", code=7))
+        aside.rename(name)
+        self.works("restore", "ledger", "ledger.tar")
+        self.assertEqual(rows.read_text(), "good")
+        self.assertFalse(self.data.with_name("ledger").exists())
+        self.works("restore", "ledger", "ledger.tar", "--node", "db2")
+        self.assertEqual((self.db2.state / "nodes/8001/data/accounts/rows").read_text(), "good")
+
+
+if __name__ == "__main__":
+    unittest.main()
