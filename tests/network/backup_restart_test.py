@@ -5,6 +5,7 @@ import unittest
 from backup_kit import SCRIPT, SETTINGS, BackupCase
 from testbed.wire import until
 
+STARTED = 'check = ["sh", "-c", "tail -n 1 ${DATA_DIR}.log | grep -q start"]\n'
 SERVICE = """from service_framework import BaseService
 
 class Run(BaseService):
@@ -25,13 +26,16 @@ class BackupAndVariables(BackupCase):
     def setUpClass(cls) -> None:
         super().setUpClass()
         cls.ctl.run("var", "set", "MODE=a", "--for", "db", "--node", "db1", "--healthy-for", "0s")
-        (cls.ctl.home / "db/service.toml").write_text('vars = { MODE = "MODE" }\n' + SETTINGS + 'check = ["test", "-n", "${MODE}"]\n')
+        (cls.ctl.home / "db/service.toml").write_text('vars = { MODE = "MODE" }\n' + SETTINGS + STARTED)
         (cls.ctl.home / "db/db.sh").write_text(SCRIPT.replace("start $(cat rows)", "start $MODE"))
         cls.ctl.run("deploy", "db", "--node", "db1", "--healthy-for", "0s")
 
     def setUp(self) -> None:
         self.ctl.run("var", "set", "MODE=a", "--for", "db", "--node", "db1", "--healthy-for", "0s")
-        self.data.with_name("db.log").write_text("")
+        self.before = len(super().log())
+
+    def log(self, machine: None = None) -> list[str]:
+        return super().log()[self.before:]
 
     def test_a_copy_that_has_lost_a_variable_is_not_stopped(self) -> None:
         self.ctl.ran("var", "rm", "MODE", "--node", "db1", "--force", "--yes")

@@ -134,7 +134,7 @@ class RestoredData(BackupCase):
 
         (name := self.data.parents[1] / "names/ledger").rename(aside := name.with_name("aside"))  # 1.5.0 has no such file
         self.assertIn("its data folder is not known", self.works("restore", "ledger", "ledger.tar", code=1))
-        self.assertIn("missing", self.ctl.run("run", "--in", "ledger", "--", "true", code=7))
+        self.assertIn("is not known", self.ctl.run("run", "--in", "ledger", "--node", "db1", "--", "true", code=7))
         aside.rename(name)
         self.works("restore", "ledger", "ledger.tar")
         self.assertEqual(rows.read_text(), "good")

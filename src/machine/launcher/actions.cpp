@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "base/files/free_room.hpp"
 #include "base/processes/spawn.hpp"
 #include "launcher/data_folder.hpp"
 #include "launcher/set_aside.hpp"
@@ -127,7 +128,7 @@ Outcome<Machine> examine_machine() {
   if (error) return std::unexpected("/proc/self/exe: " + error.message());
   const Outcome<UserIds> node = find_node_user();
   if (!node) return std::unexpected(node.error());
-  return Machine{version, program.replace_filename("p2p_runner"), node->uid};
+  return Machine{version, program.replace_filename("p2p_runner"), node->uid, prefers_memory(cache_root)};
 }
 
 Outcome<Answer> show_unit(const Request& request) {

@@ -70,7 +70,10 @@ std::vector<std::string> unit_command(const Request& request, const Machine& mac
   // Only root can enter these two folders. The unit gets empty ones, with its own folders mounted inside.
   for (const std::string root : {state_root, cache_root}) set("TemporaryFileSystem=" + root + ":ro");
   set("StateDirectory=" + relative_folder(names.state_folder));
-  set("CacheDirectory=" + relative_folder(names.cache_folder) + ' ' + relative_folder(names.private_folder));
+  // A unit fails if one of its folders cannot be created. The runner of a task can do without the private one.
+  const bool has_private_folder = !request.is_task || !machine.is_cache_full;
+  set("CacheDirectory=" + relative_folder(names.cache_folder) +
+      (has_private_folder ? ' ' + relative_folder(names.private_folder) : ""));
   if (request.memory_mib != 0) {
     set("MemoryMax=" + std::to_string(request.memory_mib) + 'M');
     set("MemorySwapMax=0");

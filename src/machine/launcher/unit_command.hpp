@@ -14,6 +14,7 @@ struct Machine {
   int systemd_version = 0;
   std::string runner{};  ///< the program's path
   std::uint32_t node_uid = 0;
+  bool is_cache_full = false;  ///< the disk of the private folders
 };
 
 [[nodiscard]] std::vector<std::string> unit_command(const Request& request, const Machine& machine);

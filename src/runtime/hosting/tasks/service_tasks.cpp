@@ -208,18 +208,14 @@ void ServiceTasks::plan_next() {
       });
 }
 
-/// A command may start with a guessed folder, because it is the way to find out why a service does not load.
-Result<void> ServiceTasks::check_data_folder(Start& start) const {
-  const std::string unknown =
-      "its data folder is not known, because its code has not been loaded on this machine yet";
-  if (!start.request.needs_only_data) {
-    if (start.plan.is_name_guessed && start.warning.empty())
-      start.warning = start.source.service + ": " + unknown +
-                      "; DATA_DIR is right only if the service has the name of its folder";
-    return {};
-  }
-  if (start.plan.is_name_guessed)
-    return fail(Errc::conflict, unknown + "; enable the service, or fix what keeps it from loading");
+/// A command may use a guessed folder if the service fails to load, because it is the way to find out why.
+Result<void> ServiceTasks::check_data_folder(const Start& start) const {
+  const bool needs_only_data = start.request.needs_only_data;
+  if (start.plan.is_name_guessed && (needs_only_data || loader_.is_disabled(start.source.service)))
+    return fail(Errc::conflict,
+                "its data folder is not known, because its code has not been loaded on this machine yet; "
+                "enable the service, or fix what keeps it from loading");
+  if (!needs_only_data) return {};
   // Two folders can hold the same service. Holding the one that is not used would not stop the copy that has the data open.
   const ServiceSlot* const user = registry_.find(start.plan.name);
   if (start.plan.has_own_account || user == nullptr || !user->is_occupied() ||

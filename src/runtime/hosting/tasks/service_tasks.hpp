@@ -66,7 +66,7 @@ class ServiceTasks {
   void check_data(const StartPtr& start);
   void enqueue(const StartPtr& start);
   void plan_next();
-  [[nodiscard]] Result<void> check_data_folder(Start& start) const;
+  [[nodiscard]] Result<void> check_data_folder(const Start& start) const;
   [[nodiscard]] Result<void> check_for_owner(const Start& start) const;
   void on_planned(const StartPtr& start);
   void install_packages(const StartPtr& start);
