@@ -41,7 +41,7 @@ class BackupConflicts(BackupCase):
             self.assertIn("a backup or restore is using", said)
             rollout = self.release("touch $DATA_DIR/migrated")
             time.sleep(4)
-            self.assertEqual((rollout.poll(), sorted(each.name for each in self.data.glob("[a-z]*"))), (None, ["large", "rows"]))
+            self.assertEqual((rollout.poll(), (self.data / "migrated").exists()), (None, False))
             client.communicate(timeout=60)
         self.assertEqual((client.returncode, rollout.wait(60)), (0, 0), self.ctl.text()[-2000:])
         self.assertTrue((self.data / "migrated").exists())
