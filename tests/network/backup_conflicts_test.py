@@ -91,7 +91,7 @@ class BackupConflicts(BackupCase):
         (folder / "service.toml").write_text("stateful = true\n")
         self.ctl.run("deploy", "ledger", "--node", "db1", "--healthy-for", "0s")
         (self.ctl.home / "ledger.tar").write_bytes(archive(("rows", b"restored")))
-        self.works("restore", "ledger", "ledger.tar", "--node", "db2")
+        self.works("restore", "ledger", "ledger.tar", "--node", "db2", "--accept", "data")
         self.assertEqual((self.db2.state / "nodes/8001/data/accounts/rows").read_text(), "restored")
         self.ctl.run("deploy", "rm", "ledger", "--yes")
         refused = self.ctl.ran("service", "restore", "ledger", "ledger.tar", "--node", "ctl")
