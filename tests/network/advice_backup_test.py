@@ -46,7 +46,7 @@ class InterruptedRestores(BackupCase):
         with network_of(self.ctl), p2p.Cluster(environ={"HOME": str(self.ctl.home)}) as client, warnings.catch_warnings():
             warnings.simplefilter("ignore", p2p.ClusterWarning)
             with mock.patch.object(service_data, "_upload", die_after_upload), self.assertRaises(InterruptedError):
-                client.restore_service("db", io.BytesIO(archive(("rows", b"moved\n"))), node="db2")
+                client.restore_service("db", io.BytesIO(archive(("rows", b"moved\n"))), node="db2", accept="data")
         self.ctl.run(*re.search("`p2p_admin (service move .*?)`", self.await_problem("restore_not_moved"))[1].split())
         self.await_problem("restore_not_moved", False)
         log = self.db2.state / "nodes/8001/data/db.log"

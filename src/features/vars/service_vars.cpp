@@ -480,6 +480,8 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
     // The value is not at fault, so it passes its trial. The change then ends as incomplete.
     if (const std::string remark = folder + " works, but " + stale; works)
       return done(is_trial ? Result<Value>(remark) : fail(Errc::conflict, remark));
+    // A backup that has waited for the trial may stop the copy during the last check.
+    if (is_on_hold(folder)) return done(fail(Errc::unavailable, folder + " is being backed up or restored"));
     if (was_working && node_.health.is_warming_up(service))
       return done(fail(Errc::unavailable, folder + " is warming up"));
     const SecretScope secrets(folder);
