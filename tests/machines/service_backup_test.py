@@ -16,7 +16,7 @@ class ServiceBackup(MachinesTest):
     def test_the_data_survives_a_full_disk_and_the_loss_of_its_machine(self):
         ctl, first, second = self.cluster(workers=2, allow_root=False)
         second.run("useradd --system spacer")
-        first.small_disk("/var/lib/p2p_admin-services", 16)
+        first.small_disk("/var/lib/p2p_admin-services", 32)
         ctl.put("/root/db/service.toml", SETTINGS)
         ctl.run("p2p_admin deploy /root/db --node web-1 --healthy-for 0s")
         first.run("redis-cli -p 7000 set rows 42")  # only in memory until Redis stops
@@ -30,7 +30,7 @@ class ServiceBackup(MachinesTest):
         self.assertEqual(ctl.run("tar -tf /root/db.tar --exclude .p2p-restore").out.split(), ["dump.rdb", "keys", "sealed/"])
 
         first.run("redis-cli -p 7000 set rows 43")
-        failed = ctl.run("cd /root; head -c 30M /dev/zero >large; tar -cz large | p2p_admin service restore db - --accept data",
+        failed = ctl.run("cd /root; head -c 60M /dev/zero >large; tar -cz large | p2p_admin service restore db - --accept data",
                          code=3)
         self.assertIn("disk full", failed.err)
         self.assertEqual(first.run("redis-cli -p 7000 get rows").out, "43\n")
