@@ -21,6 +21,8 @@
 
 namespace p2p {
 
+struct ServiceSlot;
+
 class RestoredRun {
  public:
   struct Outcome {
