@@ -17,7 +17,7 @@ class DeployedData {
   [[nodiscard]] virtual bool expects_files(std::string_view folder) const = 0;
   /// Whether its release command is running here, or is about to.
   [[nodiscard]] virtual bool is_releasing(std::string_view folder) const = 0;
-  /// Whether it is stateful, and its copies are on other nodes.
+  /// Whether its copies are on other nodes, and move with their data.
   [[nodiscard]] virtual bool stays_elsewhere(std::string_view folder) const = 0;
   /// Asks the writer, because this node may not be allowed to download the package.
   virtual void find_place(const std::string& folder, std::function<void(Result<DataPlace>)> done) = 0;

@@ -1,8 +1,10 @@
 #include "feature/retagging.hpp"
 
+#include <algorithm>
 #include <set>
 
 #include "config/config_keys.hpp"
+#include "fleet/left_data.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -31,7 +33,9 @@ Risks retagging_risks(const Availability& now, const NodeRows& rows, std::span<c
   Disruption change;
   for (const NodeRow& row : rows)
     if (selected.contains(row.id)) change.relabelled.emplace(row.id, row).first->second.tags = tags;
-  return last_copy_risks(losses_of(now, change));
+  Risks risks = last_copy_risks(losses_of(now, change));
+  std::ranges::move(relabelling_data_risks(now, change), std::back_inserter(risks));
+  return risks;
 }
 
 }  // namespace p2p

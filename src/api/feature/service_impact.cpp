@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "feature/maintenance.hpp"
+#include "fleet/left_data.hpp"
 #include "model/documents/fields.hpp"
 #include "service_layer/change_route.hpp"
 
@@ -23,7 +24,8 @@ bool stops_copies(const ServiceLoss& loss) { return !loss.nodes.empty(); }
 /// Gives the losses that are possible whatever the machines report.
 Availability with_all_copies_ready(Availability known) {
   for (ServiceCopies& service : known.services)
-    for (KnownCopy& copy : service.copies) copy = {.node = copy.node};
+    for (KnownCopy& copy : service.copies)
+      copy = {.node = copy.node, .has_data = copy.has_data, .is_pinned = copy.is_pinned};
   return known;
 }
 
@@ -41,10 +43,11 @@ Array loss_rows(const ServiceImpact& impact) {
 }
 
 /// Without the writer's permission, every service that loses a copy is at risk.
-Result<void> check_impact_accepted(const ImpactQuestion& question, const ServiceImpact& impact,
-                                   const Clearance& clearance) {
+Result<void> check_impact_accepted(const ImpactQuestion& question, const Availability& known,
+                                   const ServiceImpact& impact, const Clearance& clearance) {
   if (question.is_plan) return {};
   Risks risks = question.risks;
+  std::ranges::move(relabelling_data_risks(known, question.change), std::back_inserter(risks));
   for (const ServiceLoss& loss : impact.losses) {
     if (loss.takes_last_copy())
       risks.push_back(loss.risk());
@@ -81,7 +84,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
 
   void begin() {
     Availability placed = with_all_copies_ready(maintenance_.availability(began_));
-    if (!may_stop_copies(placed, question_.change)) {
+    if (!may_stop_copies(placed, question_.change) && !may_spread(placed, question_.change)) {
       known_ = std::move(placed);
       return conclude();
     }
@@ -133,6 +136,9 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
     if (!done_ || is_surveyed_) return;
     known_ = now;
     is_surveyed_ = true;
+    if (!question_.is_plan &&
+        !question_.options.accept.check(relabelling_data_risks(known_, question_.change)))
+      return conclude();
     if (has_unaccepted_outage() || !question_.options.accept.check(question_.risks) ||
         reservation(false).claims.empty())
       return conclude();
@@ -174,7 +180,7 @@ class Assessment : public std::enable_shared_from_this<Assessment> {
     if (node_.peers.revocations().is_revoked(*options.by))
       return respond(fail(Errc::unauthenticated, "revoked"));
     ServiceImpact impact = impact_of(known_, question_.change, clearance_);
-    if (auto accepted = check_impact_accepted(question_, impact, clearance_); !accepted)
+    if (auto accepted = check_impact_accepted(question_, known_, impact, clearance_); !accepted)
       return respond(fail(accepted.error()));
     if (!question_.remark.empty())
       for (const ServiceLoss& loss : losses_of(with_all_copies_ready(known_), question_.change))

@@ -62,10 +62,10 @@ Result<void> describe_copy(const ServiceCopies& deployed, DataOperation operatio
   if (copy == deployed.copies.end()) {
     plan.state = "absent";
     plan.needs_move = is_restore;
-    if (!is_restore || deployed.is_stateful) return {};
+    if (!is_restore || !deployed.is_stateless) return {};
     return fail(Errc::conflict,
-                fmt::format("{} has no copy on {}, and only a stateful service moves with its "
-                            "data; deploy it there first, or set `stateful = true`",
+                fmt::format("{} has no copy on {}, and does not move with its data, because it has "
+                            "`stateful = false`; deploy it there first",
                             plan.service, plan.node));
   }
   if (copy->state == off)

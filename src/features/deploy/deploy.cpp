@@ -9,6 +9,7 @@
 #include "deploy/data/data_ledger.hpp"
 #include "deploy/data/data_lookup.hpp"
 #include "deploy/data/data_warnings.hpp"
+#include "deploy/data/stateless_search.hpp"
 #include "deploy/machine/boot_check.hpp"
 #include "deploy/machine/local_services.hpp"
 #include "deploy/machine/package_versions.hpp"
@@ -274,6 +275,7 @@ class DeployFeature final : public Feature {
         replicas_(node, store, versions_.fetches()),
         table_(node),
         data_ledger_(node, table_, data_, keeper_),
+        stateless_search_(node, table_, replicas_),
         fleet_(node, table_, keeper_, data_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
         data_lookup_(node, table_, fleet_, store, restored_),
@@ -321,6 +323,7 @@ class DeployFeature final : public Feature {
     if (!has_changed) rollouts_.tick();  // otherwise `table_changed` has just followed them
     running_packages_.tick(table_.snapshot());
     data_ledger_.tick();
+    stateless_search_.tick();
     restored_.tick();
     releases_.keep();
     if (node_.leadership.signer().may_sign()) replicas_.keep(needed_packages(table_.snapshot()));
@@ -336,8 +339,11 @@ class DeployFeature final : public Feature {
     replicas_.add_problems(table_.snapshot(), all);
     stateful_starts_.add_problems(all);
     scheduler_.add_problems(all);
-    if (node_.leadership.is_leader() && std::ranges::any_of(table_.snapshot().deployments, &may_miss_data))
-      append_problems(all, data_problems(table_.snapshot(), node_.view.known_nodes()));
+    const auto& deployments = table_.snapshot().deployments;
+    if (!node_.leadership.is_leader() || std::ranges::none_of(deployments, &may_have_data_problem))
+      return all;
+    const NodeRows rows = node_.view.known_nodes();
+    for (const Deployment& deployment : deployments) append_problems(all, data_problems(deployment, rows));
     return all;
   }
   [[nodiscard]] std::vector<std::string> expected_services() const override {
@@ -399,6 +405,7 @@ class DeployFeature final : public Feature {
   PackageReplicas replicas_;
   DeploymentStore table_;
   DataLedger data_ledger_;
+  StatelessSearch stateless_search_;
   FleetView fleet_;
   PlacementLookup placements_;
   DataLookup data_lookup_;

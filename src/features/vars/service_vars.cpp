@@ -34,11 +34,11 @@ std::chrono::milliseconds extra_time_for_vars(const ServiceSettings& settings) {
 }
 
 /// Whether the copy is down for a moment when it takes other values.
-bool stops_for_vars(LiveService& running) {
-  const ServiceSettings& settings = running.settings();
-  if (settings.process.program) return settings.reload == ReloadMode::stop_first;
-  return !running.instance().has_config_changed() &&
-         (settings.reload == ReloadMode::stop_first || settings.exclusive || settings.stateful);
+bool stops_for_vars(const ServiceSlot& slot) {
+  if (slot.running == nullptr) return false;
+  const ServiceSettings& settings = slot.running->settings();
+  return (settings.process.program || !slot.running->instance().has_config_changed()) &&
+         slot.stops_before(settings);
 }
 
 }  // namespace
@@ -534,8 +534,7 @@ void ServiceVars::judge(std::function<void(VarProgress)> done) {
                                                            : std::chrono::milliseconds(),
                    .is_about_service = true});
   const bool stops_first = std::ranges::any_of(touched, [this](const std::string& folder) {
-    const auto& running = node_.services.find_folder(folder)->running;
-    return running != nullptr && stops_for_vars(*running);
+    return stops_for_vars(*node_.services.find_folder(folder));
   });
   std::chrono::milliseconds extra_time{};
   for (const std::string& folder : touched) extra_time = std::max(extra_time, readers_.at(folder).extra_time);

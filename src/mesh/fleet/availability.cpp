@@ -18,34 +18,36 @@ bool is_deselected_by(const std::string& node, const ServiceCopies& service, con
   return row != change.relabelled.end() && service.among && !service.among->matches(row->second);
 }
 
-bool is_disrupted(const std::string& node, const ServiceCopies& service, const Disruption& change) {
-  if (change.stopped.contains(node) || change.drained.contains(node)) return true;
-  return !service.is_stateful && is_deselected_by(node, service, change);
+bool is_disrupted(const KnownCopy& copy, const ServiceCopies& service, const Disruption& change) {
+  if (change.stopped.contains(copy.node) || change.drained.contains(copy.node)) return true;
+  return !copy.is_pinned && is_deselected_by(copy.node, service, change);
 }
 
 bool has_spare(const ServiceCopies& service, const Disruption& change) {
-  const auto is_left_alone = [&](const std::string& node) { return !is_disrupted(node, service, change); };
+  const auto is_left_alone = [&](const std::string& node) { return !is_disrupted({node}, service, change); };
   return service.can_move && std::ranges::any_of(service.spares, is_left_alone);
 }
 
 std::optional<ServiceLoss> loss_of_service(const ServiceCopies& service, const Disruption& change) {
   using enum ServiceLoss::Effect;
   const bool is_unleased = change.stops_writer && service.is_exclusive;
-  ServiceLoss loss{
-      .service = service.service, .failover = service.failover, .is_stateful = service.is_stateful};
+  ServiceLoss loss{.service = service.service, .failover = service.failover};
+  bool may_move = false;
   for (const KnownCopy& copy : service.copies) {
-    if (copy.may_serve() && (is_unleased || is_disrupted(copy.node, service, change)))
+    if (copy.may_serve() && (is_unleased || is_disrupted(copy, service, change))) {
       loss.nodes.push_back(copy.node);
-    else if (copy.serves())
+      loss.is_pinned = loss.is_pinned || copy.is_pinned;
+      may_move = may_move || (!copy.is_pinned && !change.stopped.contains(copy.node));
+    } else if (copy.serves()) {
       ++loss.remaining;
+    }
   }
-  const auto may_move = [&](const std::string& node) { return !change.stopped.contains(node); };
   if (loss.nodes.empty()) {
     if (!service.credential || !change.revokes || !change.revokes(service)) return std::nullopt;
     loss.effect = irreplaceable;
   } else if (is_unleased) {
     loss.effect = loses_lease;
-  } else if (std::ranges::any_of(loss.nodes, may_move) && has_spare(service, change)) {
+  } else if (may_move && has_spare(service, change)) {
     loss.effect = service.is_exclusive ? hands_over : moves;
   }
   return loss;
@@ -59,9 +61,8 @@ std::string ServiceLoss::text() const {
                                          : fmt::format("{} ready copy remains", remaining == 1 ? "1" : "no");
   switch (effect) {
     case Effect::stops:
-      return fmt::format(
-          "{}: {} without {}{}", service, rest, names,
-          is_stateful ? "; it is stateful, so it stays with its data and is not replaced" : "");
+      return fmt::format("{}: {} without {}{}", service, rest, names,
+                         is_pinned ? "; it stays with its data, and is not replaced" : "");
     case Effect::moves:
       return fmt::format("{}: moves away from {} first; if it works on no other machine, {}", service, names,
                          rest);
@@ -145,10 +146,10 @@ std::vector<std::string> availability_warnings(const Availability& now, const Di
       warnings.push_back(loss.text());
   for (const ServiceCopies& service : now.services)
     for (const KnownCopy& copy : service.copies)
-      if (service.is_stateful && is_deselected_by(copy.node, service, change))
-        warnings.push_back(fmt::format(
-            "{}: is stateful, so it stays with its data on {}, although that does not match its selection",
-            service.service, copy.node));
+      if (copy.is_pinned && is_deselected_by(copy.node, service, change))
+        warnings.push_back(
+            fmt::format("{}: stays with its data on {}, although that does not match its selection",
+                        service.service, copy.node));
   std::ranges::move(left_data_warnings(now, change), std::back_inserter(warnings));
   std::ranges::move(doubts_about(now, losses), std::back_inserter(warnings));
   return warnings;

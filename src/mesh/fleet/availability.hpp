@@ -38,6 +38,7 @@ struct KnownCopy {
   bool is_deselected = false;  ///< its node no longer matches, so it is about to be removed
   bool is_unlisted = false;    ///< a program that proxies cannot reach, because its node dials out
   bool has_data = false;       ///< its data folder has files, or had some when its node last reported
+  bool is_pinned = false;      ///< it stays with its data, so it is neither moved nor replaced
   bool awaits_data = false;    ///< it is stateful and had data, but its folder is empty now
 
   [[nodiscard]] bool serves() const noexcept {
@@ -59,7 +60,8 @@ struct ServiceCopies {
   std::set<std::string> names{};            ///< by which its copies are called, if not by that of the folder
   bool outlives_nodes = false;              ///< a program that keeps serving while its nodes restart
   std::chrono::milliseconds failover = default_failover;
-  bool is_stateful = false;  ///< its copies stay with their data
+  bool is_stateful = false, is_stateless = false;  ///< what its service.toml states
+  std::optional<NodeSelector> runs_on{};           ///< if every machine that matches gets a copy
 };
 
 /// The deployed services at one moment.
@@ -93,7 +95,7 @@ struct ServiceLoss {
   std::vector<std::string> nodes{};
   std::size_t remaining = 0;  ///< ready copies that the change leaves alone
   std::chrono::milliseconds failover = default_failover;
-  bool is_stateful = false;
+  bool is_pinned = false;  ///< a copy on `nodes` stays with its data
 
   [[nodiscard]] bool is_outage() const noexcept {
     return remaining == 0 && (effect == Effect::stops || effect == Effect::loses_lease);
@@ -117,7 +119,7 @@ struct ServiceLoss {
 /// What is not known about the copies of the services in `losses`.
 [[nodiscard]] std::vector<std::string> doubts_about(const Availability& now,
                                                     const std::vector<ServiceLoss>& losses);
-/// The losses that leave no ready copy alone or prevent replacements, the data that stays behind, and the doubts about all losses.
+/// The losses that leave no ready copy alone or prevent replacements, the copies that stay with their data, and the doubts about all losses.
 [[nodiscard]] std::vector<std::string> availability_warnings(const Availability& now,
                                                              const Disruption& change);
 

@@ -1,4 +1,4 @@
-// The warning that a copy leaves its machine while its data stays there. Every plan gets it from here.
+// What a change of machines does to the data of services: it takes a copy from its files, or starts one without them.
 //
 // Pure. Threads: any.
 #pragma once
@@ -11,11 +11,15 @@
 
 namespace p2p {
 
-/// `leaving` has the copies that are moved, replaced or removed. There is no warning unless one of them has data.
+/// `leaving` has the copies that are removed. There is no warning unless one of them has data.
 [[nodiscard]] std::optional<std::string> left_data_warning(const ServiceCopies& leaving);
 
-/// For each service whose copies the change takes from their machines. Stopped nodes count as gone for good, unless the
-/// change stops only one service.
+/// For each service with data on the stopped nodes. They count as gone for good, unless the change stops only one service.
 [[nodiscard]] std::vector<std::string> left_data_warnings(const Availability& now, const Disruption& change);
+
+/// Whether the new labels or tags give a machine a copy of a service that may have data.
+[[nodiscard]] bool may_spread(const Availability& now, const Disruption& change);
+/// data:SERVICE if they start a copy without the service's data, or remove one that has data.
+[[nodiscard]] Risks relabelling_data_risks(const Availability& now, const Disruption& change);
 
 }  // namespace p2p

@@ -22,12 +22,13 @@ std::unique_ptr<LiveService> LiveVersions::create(ServiceOffer offer) {
   auto live = std::make_unique<LiveService>(dependencies_, std::move(offer.instance), next_number_++,
                                             std::move(offer.settings), quiesce_, times_);
   live->on_killed = [this, service = live->name(), limit = live->settings().stop,
-                     is_stateful = live->settings().stateful] {
+                     is_stateful = live->settings().stateful, is_stateless = live->settings().is_stateless] {
+    const ServiceSlot* const at = slots_.of_service(service);
     kills_[service] = {
         executor_.clock().now(),
         "it did not stop within " + duration_text(limit) +
             " and was killed, so its last writes may be lost; raise timeouts.stop in service.toml",
-        is_stateful};
+        is_stateful || (!is_stateless && at != nullptr && at->has_data)};
   };
   return live;
 }

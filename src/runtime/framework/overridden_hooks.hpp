@@ -11,15 +11,23 @@
 namespace p2p {
 
 /// C++ cannot ask this, so it compares the tables of virtual functions, whose order is part of the SDK's ABI.
-[[nodiscard]] inline bool overrides_config_changed(const BaseService& service) {
-  constexpr std::size_t place = 4;  // after two destructors, initialize and cleanup
+template <std::size_t Place>
+[[nodiscard]] bool overrides_function(const BaseService& service) {
   const auto function_of = [](const BaseService& object) {
     const void* const* table = nullptr;
     std::memcpy(static_cast<void*>(&table), static_cast<const void*>(&object), sizeof table);
-    return table[place];
+    return table[Place];
   };
   static const void* const inherited = function_of(BaseService());
   return function_of(service) != inherited;
+}
+
+[[nodiscard]] inline bool overrides_config_changed(const BaseService& service) {
+  return overrides_function<4>(service);  // after two destructors, initialize and cleanup
+}
+
+[[nodiscard]] inline bool overrides_hand_over(const BaseService& service) {
+  return overrides_function<7>(service);  // after config_changed, get_service_info and health_check
 }
 
 }  // namespace p2p

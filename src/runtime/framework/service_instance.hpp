@@ -33,11 +33,6 @@ struct CodeLeft {
   std::size_t bytes = 0;  ///< of memory
 };
 
-/// For lint and the log; see ServiceInstance::hands_over_at_stop.
-inline constexpr std::string_view ignored_hand_over_text =
-    "hand_over() is ignored in this reload mode, because the new process starts before the old one stops; "
-    "set `reload = \"stop-first\"` in service.toml, or keep the state in data_dir";
-
 /// The process of a service with `[program]`.
 struct ProgramProcess {
   std::int64_t pid = 0;  ///< 0 until it is ready
@@ -89,14 +84,16 @@ class ServiceInstance {
   /// Null unless its timers and tasks run in its own process.
   [[nodiscard]] virtual const BackgroundReport* background() const { return nullptr; }
 
-  /// Whether it has declared a hand_over() whose result is available only after it has stopped.
-  [[nodiscard]] virtual bool hands_over_at_stop() const { return false; }
+  /// Whether it has its own hand_over(), and so keeps state in memory that its successor needs.
+  [[nodiscard]] virtual bool has_hand_over() const { return false; }
 
   /// False if it is known to have no config_changed(), so that it cannot refuse a new `config`.
   [[nodiscard]] virtual bool has_config_changed() const { return true; }
 
-  /// Whether `recreate` uses the code that was loaded, even if the folder has changed since.
+  /// Whether it runs from code that was loaded, so that changes of the folder do not reach it.
   [[nodiscard]] virtual bool has_loaded_code() const { return true; }
+  /// Whether `recreate` starts the same code, even if the folder has changed since.
+  [[nodiscard]] virtual bool can_start_again() const { return has_loaded_code(); }
 
   /// Why it would not start again if it were stopped now; usually empty.
   [[nodiscard]] virtual std::string obstacle_to_restart() const { return {}; }
@@ -139,8 +136,6 @@ class ServiceInstance {
   /// Optional work before and after its first start, which must await the task that it is given. It copies data from
   /// another account, so no other version of a program may run meanwhile, whatever its port.
   std::function<Task<>(detail::Runtime&, Task<>)> around_initialize;
-  /// Only its account differs from the running version, so that one can start again from the folder.
-  bool has_same_code = false;
 };
 
 }  // namespace p2p

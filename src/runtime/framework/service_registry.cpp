@@ -41,10 +41,9 @@ ServiceRegistry::ServiceRegistry(MethodRegistry& methods, ServiceDependencies& d
       waits_(slots_, publisher_, executor_, log_),
       name_claims_(slots_, publisher_, failures_, executor_, log_, is_stopping_,
                    [this](const std::string& folder) { request_reload(folder); }),
-      pause_(slots_, publisher_, executor_, log_, std::move(quiesce),
-             [this](Slot& at) { start(at, Activity::starting); }),
+      pause_(slots_, publisher_, executor_, log_, std::move(quiesce), [this](Slot& at) { on_paused(at); }),
       finisher_(publisher_, versions_, dependencies,
-                {.halt = [this](Slot& at) { halt_running(at); },
+                {.halt = [this](Slot& at) { on_calls_finished(at); },
                  .crashed = [this](Slot& at) { replace_crashed(at); }}),
       settings_changes_(
           slots_, publisher_, failures_, log_, is_stopping_,

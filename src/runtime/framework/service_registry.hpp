@@ -74,6 +74,11 @@ class ServiceRegistry {
   void disable(const std::string& folder, std::string why, ServiceSlot::Lease lease = {});
   /// Called when a service has stopped after `remove` or `disable`.
   std::function<void(const std::string& folder)> on_withdrawn;
+  /// Asked before a version starts beside the running one. It passes what it finds to `note_data`, and then runs `done`.
+  std::function<void(const std::string& folder, Job done)> look_for_data;
+  void note_data(const std::string& folder, bool has_data) {
+    if (ServiceSlot* const at = slots_.of_folder(folder)) at->has_data = has_data;
+  }
   /// Asked before each start of a stateful service, once its previous version has ended.
   std::function<void(const std::string& folder, LiveService::Admitted done)> admit_stateful;
 
@@ -145,6 +150,9 @@ class ServiceRegistry {
   [[nodiscard]] bool discard_if_running(Slot& at, const ServiceOffer& offer);
   void prepare_candidate(Slot& at, const std::string& name, ServiceOffer offer);
   void try_start(Slot& at);
+  void replace_running(Slot& at);
+  void on_calls_finished(Slot& at);
+  void on_paused(Slot& at);
   void reject_cycle(const Dependencies& all);
   void try_start_waiting();
   void start_program(Slot& at);
@@ -166,6 +174,7 @@ class ServiceRegistry {
 
   // The switch to the candidate.
   void switch_to_candidate(Slot& at, bool rolled_back);
+  void reject_for_state(Slot& at, FailureReason failure);
   void record_switch(Slot& at, bool rolled_back);
   void remember_program(Slot& at);
   void watch_process(Slot& at);

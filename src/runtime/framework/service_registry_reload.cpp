@@ -2,7 +2,8 @@
 //
 // Usually the old version is paused while the new one starts (ReloadPause); with "overlap" it serves meanwhile.
 // With "stop-first" and at a restart, the old version finishes its calls (CallFinisher) and is halted. It keeps its
-// code and hands over its state, new calls wait, and if the successor fails it is started again.
+// code and hands over its state, new calls wait, and if the successor fails it is started again. A service that has
+// data or a hand_over() stops first too (ServiceSlot::stops_before), but its running timers may finish, as in a pause.
 //
 // A program gets its requests from proxies, so it cannot be paused (ProgramListings):
 //
@@ -29,6 +30,18 @@ constexpr std::chrono::seconds move_retry_pause{30};
 /// Whether no other version may run beside this one.
 bool runs_alone(const std::unique_ptr<LiveService>& live) {
   return live && (live->settings().exclusive || live->settings().stateful);
+}
+
+/// Whether its settings ask for "stop-first", as opposed to its data or its hand_over().
+bool asks_to_stop_first(const ServiceSlot& at) {
+  return at.candidate->settings().reload == ReloadMode::stop_first || at.running->program() != nullptr ||
+         runs_alone(at.running);
+}
+
+/// Without "stop-first", a service inside the node relies on this order: hand_over() precedes its cleanup(), which may clear
+/// the state, and take_over() follows its initialize(), which may reset it.
+bool transfers_while_running(LiveService& live) {
+  return live.instance().isolation() == "in_process" && live.settings().reload != ReloadMode::stop_first;
 }
 
 /// Why the slot's service cannot have this name, or empty.
@@ -66,12 +79,8 @@ std::optional<FailureReason> restore_state(ServiceSlot& at, LiveService& to) {
   return std::nullopt;
 }
 
-/// Moves the state in one turn of the loop, so that no call begins in between:
-///   1. `from` returns its state from hand_over(). If that throws, `to` starts without a state.
-///   2. `to` receives it in take_over().
-///   3. If that throws, the failure is returned. `to` must not serve then, because the state would be lost.
-std::optional<FailureReason> hand_over_state(ServiceSlot& at, LiveService& from, LiveService& to,
-                                             const Clock& clock, Log& log) {
+/// If hand_over() throws, the successor starts without a state.
+void save_state(ServiceSlot& at, LiveService& from, const Clock& clock, Log& log) {
   const Instant before = clock.now();
   try {
     at.handed_over_state = from.instance().object().hand_over();
@@ -81,13 +90,12 @@ std::optional<FailureReason> hand_over_state(ServiceSlot& at, LiveService& from,
               "hand_over() failed: {}; the new version of the service starts without the old version's state",
               exception_text(std::current_exception()));
   }
-  auto failure = restore_state(at, to);
   if (const auto took = clock.now() - before; took > slow_hand_over)
-    log.warn("Service." + at.service,
-             "hand_over() and take_over() took {:.0f} ms, during which the node's main thread was blocked; "
-             "make them faster, or hand over less state",
-             milliseconds(took));
-  return failure;
+    log.warn(
+        "Service." + at.service,
+        "hand_over() took {:.0f} ms, during which the node's main thread was blocked; make it faster, or "
+        "hand over less state",
+        milliseconds(took));
 }
 
 void add_port_conflict_hint(const ServiceSlot& at, FailureReason& failure) {
@@ -109,8 +117,6 @@ void log_serving_version(const ServiceSlot& at, bool is_reload, Log& log) {
              methods.size() == 1 ? "method" : "methods", open, is_reload ? ", reloaded" : "",
              at.folder == at.service ? std::string() : ", from the folder " + at.folder);
   for (const MethodEntry* method : methods) log.debug("Registry", "registered {}", method->path);
-  if (at.running->instance().hands_over_at_stop() && at.running->settings().reload != ReloadMode::stop_first)
-    log.warn("Service." + at.service, "{}", ignored_hand_over_text);
 }
 
 }  // namespace
@@ -245,13 +251,37 @@ void ServiceRegistry::try_start(Slot& at) {
   if (!find_cycle(all, at.service).empty()) return reject_cycle(all);
   if (const auto waits_for = waits_.missing_dependencies(at); !waits_for.empty())
     return waits_.continue_wait(at, waits_for);
+  const ServiceSettings& next = at.candidate->settings();
+  if (at.running == nullptr || !look_for_data || next.is_stateless || next.reload == ReloadMode::stop_first)
+    return replace_running(at);
+  at.activity = Activity::pausing;
+  at.step = "look for data";
+  look_for_data(at.folder, [this, folder = at.folder, number = at.candidate->number()] {
+    Slot* const slot = slots_.pausing_for(folder, number);
+    if (slot == nullptr) return;
+    if (slot->queued != nullptr) return start_queued_change(*slot);
+    replace_running(*slot);
+  });
+}
+
+/// Starts the candidate in the way that the running version allows, if there is one.
+void ServiceRegistry::replace_running(Slot& at) {
   if (at.is_program) return start_program(at);
-  if (at.running != nullptr &&
-      (at.candidate->settings().reload == ReloadMode::stop_first || at.running->program() != nullptr ||
-       runs_alone(at.running) || runs_alone(at.candidate)))
+  if (at.running == nullptr) return start(at, Activity::starting);
+  if (at.stops_before(at.candidate->settings()) || asks_to_stop_first(at))
     return finisher_.halt_after_calls(at);
-  if (at.running != nullptr && at.candidate->settings().reload != ReloadMode::overlap)
-    return pause_.pause_running(at);
+  if (at.candidate->settings().reload != ReloadMode::overlap) return pause_.pause_running(at);
+  start(at, Activity::starting);
+}
+
+void ServiceRegistry::on_calls_finished(Slot& at) {
+  if (at.candidate == nullptr || asks_to_stop_first(at)) return halt_running(at);
+  CallFinisher::end_finishing(at);
+  pause_.pause_running(at);
+}
+
+void ServiceRegistry::on_paused(Slot& at) {
+  if (at.stops_before(at.candidate->settings())) return halt_running(at);
   start(at, Activity::starting);
 }
 
@@ -295,8 +325,7 @@ void ServiceRegistry::start_program(Slot& at) {
   LiveService& next = *at.candidate;
   if (listings_.prepare_endpoints && reads_endpoints(&next)) listings_.prepare_endpoints();
   const bool may_overlap = next.settings().reload == ReloadMode::overlap &&
-                           !next.instance().around_initialize && !runs_alone(at.candidate) &&
-                           !runs_alone(at.running);
+                           !next.instance().around_initialize && !at.stops_before(next.settings());
   if (may_overlap) return start(at, Activity::starting);
   at.activity = Activity::pausing;
   at.step = "stop the previous version";
@@ -327,7 +356,7 @@ void ServiceRegistry::on_prechecked(Slot& at, std::optional<FailureReason> failu
 /// `how`: starting or rolling_back.
 void ServiceRegistry::start(Slot& at, Activity how) {
   // An earlier version may have handed over its state to successors that have all failed: this one gets it.
-  if (at.running == nullptr && at.halted == nullptr)
+  if (at.running == nullptr && at.halted == nullptr && !transfers_while_running(*at.candidate))
     if (const auto failure = restore_state(at, *at.candidate))
       log_.error("Service." + at.service, "{}; the service starts without the previous state",
                  failure->message);
@@ -350,7 +379,6 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
   const bool is_replaced = at.queued != nullptr && at.candidate->program() != nullptr &&
                            at.candidate->interruption() == Stop::cancelled;
   const bool cancelled = at.order != Order::run || is_stopping_ || is_replaced;
-  const bool has_same_code = at.candidate->instance().has_same_code;
   end_start(at, failure);
   if (!failure && !cancelled) {
     switch_to_candidate(at, rolled_back);
@@ -362,7 +390,7 @@ void ServiceRegistry::on_initialized(Slot& at, std::optional<FailureReason> fail
   else
     versions_.retire(std::move(at.candidate), !failure, {});
   pause_.resume_calls(at);
-  if (!cancelled && at.halted != nullptr && (has_same_code || at.halted->instance().has_loaded_code()))
+  if (!cancelled && at.halted != nullptr && at.halted->instance().can_start_again())
     return roll_back(at, *std::move(failure));
   if (at.halted != nullptr) versions_.retire(std::move(at.halted), false, {});
   if (failure && !is_replaced) on_start_failed(at, *std::move(failure), rolled_back);
@@ -398,15 +426,13 @@ void ServiceRegistry::start_queued_change(Slot& at) {
 /// New calls go to the candidate from here on. `rolled_back`: it is the previous version, so the reason why its
 /// successor was rejected stays.
 void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
-  if (at.running != nullptr) {
-    auto failure = hand_over_state(at, *at.running, *at.candidate, executor_.clock(), log_);
-    at.handed_over_state = Value();
-    if (failure) {
-      versions_.retire(std::move(at.candidate), true, {});
-      pause_.resume_calls(at);
-      return failures_.reject(at, *std::move(failure));
+  if (at.running != nullptr) save_state(at, *at.running, executor_.clock(), log_);
+  if (at.running != nullptr || transfers_while_running(*at.candidate))
+    if (auto failure = restore_state(at, *at.candidate)) {
+      if (at.running != nullptr || at.halted != nullptr) return reject_for_state(at, *std::move(failure));
+      log_.error("Service." + at.service, "{}; the service starts without the previous state",
+                 failure->message);
     }
-  }
   note_predecessor(at);
   std::unique_ptr<LiveService> before = std::exchange(at.running, std::move(at.candidate));
   const bool is_reload = before != nullptr || at.halted != nullptr;
@@ -418,6 +444,23 @@ void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
   if (at.halted != nullptr) versions_.retire(std::move(at.halted), false, {});
   publisher_.notify_changed(at);
   executor_.post([this] { try_start_waiting(); });
+}
+
+/// The candidate has started, but must not serve, because the state would be lost. It may hold a port until it has ended.
+void ServiceRegistry::reject_for_state(Slot& at, FailureReason failure) {
+  if (at.running != nullptr) {
+    versions_.retire(std::move(at.candidate), true, {});
+    pause_.resume_calls(at);
+    return failures_.reject(at, std::move(failure));
+  }
+  at.activity = Activity::halting;
+  versions_.retire(std::move(at.candidate), true,
+                   [this, &at, failure] {  // a slot that is halting is not erased
+                     at.activity = Activity::idle;
+                     if (at.order == Order::run && !is_stopping_) return roll_back(at, failure);
+                     versions_.retire(std::move(at.halted), false, {});
+                     start_queued_change(at);
+                   });
 }
 
 /// Records the new running version, and clears the failures and changes that it has made obsolete.
@@ -533,6 +576,8 @@ void ServiceRegistry::halt_running(Slot& at) {
   at.applying.reset();
   at.step = "stop the running version";
   at.held_generation = at.running->generation();
+  if (at.candidate != nullptr && transfers_while_running(*at.running))
+    save_state(at, *at.running, executor_.clock(), log_);
   at.halted = std::move(at.running);
   publisher_.publish(at, ServiceStatus::starting);
   log_.info("Registry", "{}: stopping the running version first{}", at.service,
@@ -545,7 +590,7 @@ void ServiceRegistry::halt_running(Slot& at) {
 
 void ServiceRegistry::on_halted(Slot& at, LiveService::End end) {
   const bool is_restart = std::exchange(at.activity, Activity::idle) == Activity::restarting;
-  if (at.halted->program() != nullptr || runs_alone(at.halted) || runs_alone(at.candidate))
+  if (at.halted->program() != nullptr || at.has_data || runs_alone(at.halted) || runs_alone(at.candidate))
     at.halted->instance().kill_process();
   // A version that may still run stays mapped, and has no state to hand over.
   if (end != LiveService::End::halted) versions_.leak(std::move(at.halted));
@@ -554,12 +599,13 @@ void ServiceRegistry::on_halted(Slot& at, LiveService::End end) {
     return start_queued_change(at);
   }
   if (is_restart) return restart_halted(at, Activity::starting);
-  if (at.halted != nullptr) {
-    if (auto failure = hand_over_state(at, *at.halted, *at.candidate, executor_.clock(), log_)) {
+  if (at.halted != nullptr && !transfers_while_running(*at.halted))
+    save_state(at, *at.halted, executor_.clock(), log_);
+  if (at.halted != nullptr && !transfers_while_running(*at.candidate))
+    if (auto failure = restore_state(at, *at.candidate)) {
       versions_.retire(std::move(at.candidate), false, {});
       return roll_back(at, *std::move(failure));
     }
-  }
   start(at, Activity::starting);
 }
 

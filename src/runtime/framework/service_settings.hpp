@@ -93,9 +93,10 @@ struct ServiceSettings {
   };
 
   bool enabled = true;
-  bool interchangeable = false;     ///< any copy can answer any call
-  bool exclusive = false;           ///< at most one copy runs in the cluster
-  bool stateful = false;            ///< its data folder belongs to its machine, and to one process at a time
+  bool interchangeable = false;  ///< any copy can answer any call
+  bool exclusive = false;        ///< at most one copy runs in the cluster
+  bool stateful = false;         ///< its data folder belongs to its machine, and to one process at a time
+  bool is_stateless = false;     ///< has `stateful = false`, so the files in its data folder are disposable
   bool asks_for_promotion = false;  ///< has `promote_late_calls = true`, which has no effect
   std::string entry;                ///< the file to run; empty: there is only one candidate
   ReloadMode reload = ReloadMode::pause;

@@ -74,6 +74,13 @@ Value process_json(const ProgramProcess& process, const ProgramSettings& setting
 
 }  // namespace
 
+bool ServiceSlot::stops_before(const ServiceSettings& next) const {
+  if (running == nullptr) return false;
+  const ServiceSettings& own = running->settings();
+  return next.reload == ReloadMode::stop_first || own.exclusive || own.stateful ||
+         (has_data && !next.is_stateless) || running->instance().has_hand_over();
+}
+
 bool ServiceSlot::is_called_by_folder() const noexcept {
   for (const std::unique_ptr<LiveService>* live : {&running, &candidate, &halted})
     if (*live != nullptr) return (*live)->instance().is_called_by_folder();

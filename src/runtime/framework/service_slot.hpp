@@ -11,7 +11,8 @@
 //   idle ──▶ restarting ──▶ starting ──▶ idle                the operator restarts the service
 //   idle ──▶ stopping ──▶ idle                               the folder was removed or is disabled
 //
-// If calls are running, `finishing` comes before halting and restarting.
+// If calls are running, `finishing` comes before halting and restarting. `pausing` also covers the look at the data folder, which
+// decides whether the running version ends first although its settings do not ask for that.
 //
 // `candidate` exists while waiting, halting, starting and rolling_back, `halted` while halting, restarting
 // and (after a reload that stops first) starting. What arrives meanwhile waits in `queued`, or in `order`.
@@ -109,6 +110,7 @@ struct ServiceSlot {
   std::string offered_content;  ///< hash of the last offer; empty if a later load has failed before its offer
   std::string problem;          ///< in the folder, which does not keep the service from running
   std::string program;          ///< digest of its files; empty for the built-in service
+  bool has_data = false;        ///< its data folder had files at the last look
   bool has_page = false;        ///< the folder has a page for browsers
   bool pending = false;         ///< the folder has changed and waits for the operator's reload
   std::string loaded_at;
@@ -169,6 +171,9 @@ struct ServiceSlot {
   [[nodiscard]] bool is_occupied() const noexcept {
     return running != nullptr || candidate != nullptr || halted != nullptr;
   }
+  /// Whether the running version has to end before one with these settings starts: because of either's settings, or because
+  /// two versions would write to the same files or to separate states.
+  [[nodiscard]] bool stops_before(const ServiceSettings& next) const;
   /// Whether calls may name the folder instead of the service.
   [[nodiscard]] bool is_called_by_folder() const noexcept;
   /// Whether nothing is in progress, so that the reported state is final until something happens.

@@ -87,7 +87,9 @@ ServiceInstance::Factory HostInstance::factory() const {
 
 /// Starts a new process at once; initialize() of the new object waits for its `hello`.
 ServiceInstance::Recreated HostInstance::recreate() {
-  use_host(std::make_unique<ServiceHost>(parts_.loop, parts_.log, parts_.home, launcher_()));
+  HostLaunch launch = launcher_();
+  if (!launch.saved_directory.empty()) launch.directory = launch.saved_directory;
+  use_host(std::make_unique<ServiceHost>(parts_.loop, parts_.log, parts_.home, std::move(launch)));
   host_->start([this](const Result<DeclaredService>& declared) {
     if (declared && !same_methods(*declared, declared_))
       host_->kill(

@@ -52,12 +52,15 @@ class HostInstance final : public ServiceInstance {
   [[nodiscard]] const BackgroundReport* background() const override {
     return host_ ? &host_->background() : nullptr;
   }
-  [[nodiscard]] bool hands_over_at_stop() const override { return declared_.hand_over; }
+  [[nodiscard]] bool has_hand_over() const override { return declared_.hand_over; }
   [[nodiscard]] bool has_config_changed() const override { return declared_.config_changed; }
   [[nodiscard]] bool has_loaded_code() const override {
     if (program_ != nullptr) return launcher_ != nullptr;
     return language_ == "cpp" || !confinement().account.empty();
   }  // its process has its own copy of the library, or of all files
+  [[nodiscard]] bool can_start_again() const override {
+    return has_loaded_code() || (host_ && !host_->launch().saved_directory.empty());
+  }
   [[nodiscard]] Recreated recreate() override;
   [[nodiscard]] std::string obstacle_to_restart() const override;
   CodeLeft unload() override;

@@ -147,7 +147,8 @@ Task<> HostedService::cleanup() {
   const Value response = co_await request("shutdown", Value{{"grace_ms", grace.count()}});
   state_ = response["state"];
   if (has_handed_over_ && !state_.is_null())
-    logger.warning("the old version's state was discarded: {}", ignored_hand_over_text);
+    logger.warning(
+        "the old version's state was discarded, because its host has not declared \"hand_over\" in `hello`");
   HostCall end(host_, runtime(), co_await this_call());
   end.wait_for_exit();
   while (!end.is_done()) co_await end.next_event();

@@ -60,7 +60,9 @@ struct HostLaunch {
   std::string folder;             ///< name of the folder; the service's name in messages until `hello`
   std::vector<std::string> argv;  ///< without the two arguments that the protocol adds
   std::string directory;          ///< the service's folder
-  std::string socket;             ///< path of the Unix socket to which it connects
+  std::string
+      saved_directory{};  ///< keeps the code of a script that runs from `directory`, for a later start
+  std::string socket;     ///< path of the Unix socket to which it connects
   std::vector<std::string> environment;
   std::string token;
   Role role = Role::operator_;  ///< of the service's own identity

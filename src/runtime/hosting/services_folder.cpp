@@ -59,6 +59,7 @@ ServicesFolder::ServicesFolder(Loop& loop, Log& log, ServiceRegistry& registry, 
 ServicesFolder::~ServicesFolder() { stop(); }
 
 void ServicesFolder::start() {
+  registry_.look_for_data = std::bind_front(&ServicesFolder::look_before_update, this);
   read_disabled();
   adopt_programs();
   if (settings_.watch) {
@@ -88,6 +89,7 @@ void ServicesFolder::start() {
 
 void ServicesFolder::stop() {
   if (std::exchange(stopped_, true)) return;
+  registry_.look_for_data = nullptr;
   alive_.reset();
   if (survivors_) survivors_->stop();
   if (scan_timer_ != 0) loop_.cancel(scan_timer_);

@@ -222,6 +222,7 @@ class ServicesFolder final : public ServiceLoader {
   void on_compiled(const std::string& name);
   void report_compiling();
   void load(Folder& at, ExaminationResult& result);
+  void look_before_update(const std::string& folder, Job done);
   void register_service(Folder& at, ExaminationResult& result, std::unique_ptr<ServiceInstance> instance);
   void prepare_host(Folder& at, ExaminationResult result);
   void make_environment(Folder& at, ExaminationResult result);

@@ -49,10 +49,6 @@ HostingResult<void> ServicesFolder::enter_account(const std::string& folder, Exa
   instance.around_initialize = std::bind_front(
       &start_in_own_account,
       AccountChange{loop_, log_, settings_.accounts, folder, instance.name(), result.account.version});
-  const ServiceSlot* const slot = registry_.find_folder(folder);
-  instance.has_same_code =
-      slot != nullptr && slot->running != nullptr && !result.settings.process.program &&
-      slot->running->instance().content_hash() == content_of(result.code, slot->running->settings());
   return {};
 }
 

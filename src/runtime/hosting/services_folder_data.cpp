@@ -27,7 +27,19 @@ launcher::Outcome<std::optional<bool>> look_in_shared_folder(const AccountPolicy
 
 }  // namespace
 
-void ServicesFolder::look_for_data(const std::string& folder, DataDone done) {
+/// A folder that cannot be checked may have data.
+void ServicesFolder::look_before_update(const std::string& folder, Job done) {
+  look_for_data(folder, [this, folder, done = std::move(done)](const Result<DataLook>& found) mutable {
+    if (!found) registry_.note_data(folder, true);
+    done();
+  });
+}
+
+void ServicesFolder::look_for_data(const std::string& folder, DataDone take) {
+  DataDone done = [this, folder, take = std::move(take)](Result<DataLook> found) mutable {
+    if (found) registry_.note_data(folder, found->has_files);
+    take(std::move(found));
+  };
   const ServiceSlot* const slot = registry_.find_folder(folder);
   const auto look = [policy = settings_.accounts, folder,
                      name = slot == nullptr || slot->service.empty() ? folder : slot->service,

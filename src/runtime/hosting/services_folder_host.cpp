@@ -175,7 +175,7 @@ HostInstance::Launcher ServicesFolder::launcher_for(const std::string& name, con
     launch.account = account;
     launch.record = record;
     if (account && account->program) launch.start_timeout += longest_program_unpacking;
-    if (copy) launch.directory = copy->directory();
+    if (copy) (launch.program ? launch.directory : launch.saved_directory) = copy->directory();
     launch.why_shared = why_shared;
     launch.content = content;
     return launch;

@@ -151,6 +151,7 @@ int LibraryHost::run(const std::string& library, const std::string& folder, cons
 Value LibraryHost::hello_params(const std::string& token) {
   Value service = declaration_document(instance_->object());
   service.set("config_changed", instance_->has_config_changed());
+  service.set("hand_over", instance_->has_hand_over());
   for (MethodInfo& method : instance_->object().declared_methods()) method.options.timeout_ns = 0;
   return Value{{"protocol", 1},     {"token", token}, {"pid", ::getpid()},
                {"language", "cpp"}, {"timers", true}, {"service", std::move(service)}};

@@ -24,9 +24,9 @@ struct DeploymentOutline {
   bool exists = false, is_rolling = false, has_stopped = false, can_roll_back = false, has_copies = false;
   bool is_rollback = false;  // its latest rollout is that of `deploy rollback`
   std::string file{};        // that of `deploy --file`
-  bool is_stateful = false;
+  bool is_stateful = false, has_data = false;
   FixedNodes nodes{}, canaries{};
-  FixedNodes absent{};  // the holders of stateful copies that are off or forgotten
+  FixedNodes absent{};  // the holders of pinned copies that are off or forgotten
   FixedNodes data_lost_on{}, data_left_on{};
   std::string moved_from{};  // the live machine that a stateful copy has left last
 
@@ -44,6 +44,7 @@ struct DeploymentOutline {
             .is_rollback = given["is_rollback"] == Value(true),
             .file = given["file"].is_string() ? given["file"].as_string() : "",
             .is_stateful = given["is_stateful"] == Value(true),
+            .has_data = given["has_data"] == Value(true),
             .nodes = ids("nodes"),
             .canaries = ids("canaries"),
             .absent = ids("absent"),
@@ -136,12 +137,15 @@ ProblemFixes fixes_of_missing_data(const std::string& service, const std::string
 ProblemFixes fixes_of_absent_holder(const std::string& service, const DeploymentOutline& deployment) {
   if (deployment.absent.empty()) return {};
   const std::string& node = *deployment.absent.begin();
-  return {{fmt::format("p2p_admin service restore {} FILE --node NODE", service),
-           "to restore a backup on another machine, if " + node + " does not return"},
-          {fmt::format("p2p_admin service move {0} --from {1} --node NODE && p2p_admin service accept-loss "
-                       "{0} --node NODE",
-                       service, node),
-           "to start it there without its data"}};
+  return {
+      {fmt::format("p2p_admin service restore {} FILE --node NODE", service),
+       "to restore a backup on another machine, if " + node + " does not return"},
+      {deployment.is_stateful
+           ? fmt::format("p2p_admin service move {0} --from {1} --node NODE && p2p_admin service accept-loss "
+                         "{0} --node NODE",
+                         service, node)
+           : fmt::format("p2p_admin service accept-loss {} --node {}", service, node),
+       "to start it there without its data"}};
 }
 
 /// For the copies on the problem's own nodes.
@@ -273,6 +277,12 @@ class FixFinder {
     if (problem.id.is(ProblemCode::data_left_behind))
       return fixes_of_missed_data(service, deployment.data_left_on,
                                   "if you do not need the data there; it deletes nothing");
+    if (problem.id.is(ProblemCode::data_loss_inherited))
+      return fixes_of_missed_data(
+          service, deployment.data_lost_on.empty() ? deployment.data_left_on : deployment.data_lost_on,
+          "if you do not need that data; it deletes nothing");
+    if (problem.id.is(ProblemCode::data_split) || problem.id.is(ProblemCode::data_pinned))
+      return {redeploy_fix(problem, deployment, "after you have set `stateful` in its service.toml")};
     if (problem.id.is(ProblemCode::placement_forbidden))
       return {redeploy_fix(problem, deployment, "as a user who may deploy it on its machines")};
     if (problem.id.is(ProblemCode::service_runs_nowhere) || problem.id.is(ProblemCode::copies_missing))
@@ -372,8 +382,8 @@ class FixFinder {
     if (!fixes.empty() || lacks_variable_on(service, deployment.nodes)) return fixes;
     // A copy that is starting may be loading its data, which a move or a removal would leave behind.
     if (std::ranges::count(list_.starting, service) > 0) return fixes;
-    // So would any of the following for a stateful copy, whose machine may only be suspected so far.
-    if (deployment.is_stateful) return fixes;
+    // So would any of the following for a copy with data, whose machine may only be suspected so far.
+    if (deployment.is_stateful || deployment.has_data) return fixes;
     fixes.push_back(deploy_fix(
         service, deployment, deployment.exists ? "--node NODES --accept removal:" + service : "--node NODES",
         "to select other machines, if you cannot start or add matching ones"));

@@ -62,8 +62,9 @@ constexpr std::array copy_move_fields{
         "from", "The machine that has it. Default: the only one, or the only one that is off")
         .matching(&is_node_id, "the id of a node")
         .omit_empty(),
-    field<&CopyMoveRequest::after_restore>(
-        "after_restore", "A backup is restored on that machine first. It changes only the warnings"),
+    field<&CopyMoveRequest::after_restore>("after_restore",
+                                           "A backup is restored on that machine first. Otherwise a copy "
+                                           "that is not stateful moves only to a folder that has files"),
     field<&CopyMoveRequest::is_dry_run>("dry_run",
                                         "Return the deployment that would result, and change nothing")};
 constinit const DocumentType CopyMoveRequest::document = document_type<CopyMoveRequest>(copy_move_fields);
@@ -85,7 +86,7 @@ CopyChanges::CopyChanges(DeployContext& node, DeploymentStore& table, FleetView&
       change_route<CopyMoveRequest, DeploymentPage>(
           {.verb = "POST", .pattern = "/deployments/{service}/move", .policy = decide_on_data, .needs_writer = true,
            .doc = {.id = "moveStatefulCopy", .tag = "Administration",
-                   .summary = "Move a stateful copy to another machine",
+                   .summary = "Move a copy to another machine that has or gets its data",
                    .description = "No data is copied. The copy starts when its new data folder has files, or the loss is "
                                   "accepted there. The former machine does not start it again.",
                    .parameters = {{"service", "deployed_service"}}, .example = R"({"node": "db-2"})",
@@ -111,7 +112,7 @@ void CopyChanges::move(const std::string& service, const CopyMoveRequest& reques
                                                 const FleetNodes& nodes) -> Result<CopyChange> {
       Result<CopyChange> planned =
           plan_move(current, request.from, request.node, nodes, request.after_restore);
-      if (!planned || planned->next.moved_from == current.moved_from) return planned;
+      if (!planned || planned->next.select.nodes == current.select.nodes) return planned;
       if (!settings) {
         planned->warnings.push_back(current.service + ": it is not known whether " + request.node +
                                     " has its variables: " + settings.error().message());

@@ -59,7 +59,7 @@ bool DataLookup::stays_elsewhere(std::string_view folder) const {
   const Deployment* const deployment = table_.snapshot().find(folder);
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const self = view->find(node_.facts.node_id);
-  return deployment != nullptr && !deployment->package.empty() && deployment->is_stateful() &&
+  return deployment != nullptr && !deployment->package.empty() && !deployment->is_stateless() &&
          self != nullptr && !deployment->is_placed_on(node_.view.row_of(*self));
 }
 

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "deploy/plans/stateful_plan.hpp"
-
 namespace p2p {
 namespace {
 
@@ -14,13 +12,18 @@ bool add_sorted_id(std::vector<std::string>& ids, const std::string& id) {
   return true;
 }
 
+/// `ids` is one of the deployment's lists.
+void note_loss(Deployment& deployment, std::vector<std::string>& ids, const std::string& id) {
+  if (!deployment.is_stateless() && add_sorted_id(ids, id)) deployment.is_renewed = true;
+}
+
 /// Whether no plan has known that the node has the service:
 ///
 ///  1. A new cluster is built, and the database is deployed before db-1 has joined. It starts empty on db-2.
 ///  2. db-1 joins with its inherited copy, which the table does not place there.
-///  3. While db-1 removes that copy, it reports the files. They count as left behind, so that `status` warns.
+///  3. While db-1 removes that copy, it reports the files. They count as left behind, so that `status` reports them.
 bool was_overlooked(const Deployment& deployment, const std::string& node) {
-  return stays_with_data(deployment) && !deployment.was_moved_from(node) &&
+  return !deployment.is_stateless() && !deployment.was_moved_from(node) &&
          deployment.rollout.find(node) == nullptr &&
          std::ranges::count(deployment.rollout.removes, node) == 0 &&
          std::ranges::count(deployment.data_given_up_on, node) == 0;
@@ -35,7 +38,7 @@ bool is_data_news(const Deployment& deployment, const NodeRow& node, DataNews ne
   // A stateful copy does not start on an empty folder, for as long as its entry stays. But a version without that
   // setting may have, and only its node knows that.
   if (is_placed && deployment.is_stateful()) return news == DataNews::lost;
-  return is_placed || news == DataNews::emptied;
+  return news == DataNews::emptied || (is_placed && !deployment.is_stateless());
 }
 
 /// Whether the writer has dropped the copy on `node` in favour of another one. A replacement that fails is dropped too, but
@@ -96,7 +99,7 @@ bool record_data_news(Deployment& deployment, const NodeRow& node, DataNews news
   else if (news == DataNews::found)
     record_data(deployment, node.id, !deployment.is_placed_on(node));
   else
-    add_sorted_id(deployment.data_lost_on, node.id);
+    note_loss(deployment, deployment.data_lost_on, node.id);
   return true;
 }
 
@@ -113,10 +116,11 @@ void give_up_data(Deployment& deployment, const std::string& node) {
 void record_data(Deployment& deployment, const std::string& node, bool is_left) {
   add_sorted_id(deployment.data_nodes, node);
   std::erase(deployment.data_given_up_on, node);
-  if (is_left) add_sorted_id(deployment.data_left_on, node);
+  if (is_left) note_loss(deployment, deployment.data_left_on, node);
 }
 
 void keep_data_record(const Deployment& current, Deployment& next) {
+  next.is_renewed = next.is_renewed || current.is_renewed;
   next.data_given_up_on = current.data_given_up_on;
   next.data_nodes = current.data_nodes;
   next.data_lost_on = current.data_lost_on;
@@ -149,7 +153,7 @@ void note_data_left(const Deployment& before, Deployment& after) {
       std::erase(after.data_left_on, node);
     else if ((is_new && is_deployed_elsewhere(before, after, node)) ||
              (is_placed_anew && has_moved_copy(before, after, node)))
-      add_sorted_id(after.data_left_on, node);
+      note_loss(after, after.data_left_on, node);
   }
 }
 

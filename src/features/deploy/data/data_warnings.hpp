@@ -20,13 +20,16 @@ namespace p2p {
 /// Sorted ids, also of machines that are off, were forgotten or hold no copy any more.
 [[nodiscard]] std::vector<std::string> nodes_with_data(const Deployment& deployment, const FleetNodes& fleet);
 
-/// The machines that the warnings of `status` are about. `rows`: all known nodes.
+/// The machines that the problems of `status` are about. `rows`: all known nodes.
 struct MissedData {
   std::vector<std::string> lost_on{};  ///< their copy has started with an empty folder
   std::vector<std::string> left_on{};  ///< a copy on another machine has taken the place of theirs
 };
 [[nodiscard]] MissedData missed_data(const Deployment& deployment, const NodeRows& rows);
 [[nodiscard]] bool may_miss_data(const Deployment& deployment);
-[[nodiscard]] std::vector<FeatureProblem> data_problems(const DeploymentTable& table, const NodeRows& rows);
+
+/// False if `data_problems` would find none, whatever the rows.
+[[nodiscard]] bool may_have_data_problem(const Deployment& deployment);
+[[nodiscard]] std::vector<FeatureProblem> data_problems(const Deployment& deployment, const NodeRows& rows);
 
 }  // namespace p2p

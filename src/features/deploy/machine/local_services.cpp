@@ -100,14 +100,16 @@ Wanted LocalServices::confined(const Deployment& deployment, Wanted wanted) {
   return {Wanted::Kind::as_it_is};
 }
 
-/// `service disable` does not outlast a stateful copy:
+/// `service disable` does not outlast a copy that moves with its data:
 ///
 ///  1. The copy on db-1 is disabled for its last backup, which is restored on db-2. That moves the copy.
 ///  2. db-1 shows it as placed elsewhere. It enables the service only once the folder is removed, so nothing starts.
 ///  3. Later the copy is moved back, which stops it on db-2. It must then start on db-1.
 void LocalServices::end_disabling(const Deployment& deployment, const Wanted& wanted) {
   const std::string& name = deployment.service;
-  if (!deployment.is_stateful() || !node_.loader.is_disabled(name)) {
+  const bool may_have_moved =
+      deployment.is_stateful() || std::ranges::count(deployment.data_given_up_on, node_.facts.node_id) > 0;
+  if (!may_have_moved || !node_.loader.is_disabled(name)) {
     left_disabled_.erase(name);
     return;
   }

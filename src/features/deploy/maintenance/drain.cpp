@@ -12,7 +12,7 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
     const ServiceReport report = node_.report(deployment.service);
     if (report.readiness() == Readiness::disabled) continue;
     const bool has_epoch = deployment.epochs.contains(node_.id);
-    if (has_epoch && !deployment.is_stateful())
+    if (has_epoch && !is_pinned(deployment))
       services_.try_emplace(deployment.service, Leaving{now, deployment.canaries.contains(node_.id)});
     has_services = has_services || has_epoch || report.is_up || !report.wanted.empty();
   }
@@ -38,6 +38,13 @@ std::optional<ReservationRequest> Drain::advance(const DeploymentTable& table, I
                              .accept = options_.accept};
   request.accept.add(passing_accept_);
   return request;
+}
+
+/// Once the copy has left, its former files no longer hold it.
+bool Drain::is_pinned(const Deployment& deployment) const {
+  const bool has_data = deployment.epochs.contains(node_.id) &&
+                        node_.report(deployment.service).has_data.value_or(deployment.had_data_on(node_.id));
+  return deployment.is_pinned_on(node_.id, has_data);
 }
 
 /// Whether the table still shows how the previous drain has ended.
@@ -136,7 +143,7 @@ std::vector<NodeDrain::Move> Drain::moves(const DeploymentTable& table, Instant 
   if (phase_ == Phase::refused) return all;
   for (const auto& [service, leaving] : services_)
     if (const Deployment* const deployment = table.find(service);
-        deployment != nullptr && deployment->has_number() && !deployment->is_stateful())
+        deployment != nullptr && deployment->has_number() && !is_pinned(*deployment))
       all.push_back(move_of(*deployment, leaving, now));
   // Clients of earlier releases wait only while a copy is moving.
   if (all.empty() && phase_ == Phase::asking)

@@ -61,6 +61,7 @@ class Drain {
         obstacle{};  // when the node was drained; the leader's later attempts do not reopen the outcome
   };
 
+  [[nodiscard]] bool is_pinned(const Deployment& deployment) const;
   [[nodiscard]] bool has_earlier_outcome(const DeploymentTable& table, Instant now) const;
   [[nodiscard]] NodeDrain::Move move_of(const Deployment& deployment, const Leaving& leaving,
                                         Instant now) const;

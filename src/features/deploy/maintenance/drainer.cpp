@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "fleet/left_data.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {
@@ -80,13 +79,30 @@ void Drainer::end_drain() {
 }
 
 void Drainer::drain_after_moves(const DrainOptions& options) {
-  if (!drain_) data_.refresh(DataWatch::all_services, [] {});
   begin_drain(options);
   continue_drain();
 }
 
+/// A copy that has just written its first file must not move. So a drain begins only after a look at the data folders, and
+/// repeats that while copies are moving.
+bool Drainer::has_looked_for_data() {
+  if (looked_drain_.lock() == drain_) {
+    for (const Move& move : moves())
+      if (move.is_needed) data_.refresh(move.service, [] {});
+    return true;
+  }
+  if (std::exchange(looking_drain_, drain_).lock() == drain_) return false;
+  data_.refresh(DataWatch::all_services, [this, drain = looking_drain_] {
+    if (drain.expired()) return;
+    looked_drain_ = drain;
+    continue_drain();
+  });
+  return false;
+}
+
 void Drainer::continue_drain() {
   if (!drain_ || node_.is_stopping) return;
+  if (drain_->phase() != Drain::Phase::drained && !has_looked_for_data()) return save();
   const std::optional<ReservationRequest> request = drain_->advance(table_.snapshot(), node_.clock.now());
   save();
   if (drain_->phase() == Drain::Phase::drained) return refuse_calls_after_drain();
@@ -125,23 +141,10 @@ NodeDrain::DrainStatus Drainer::drain_status() const {
   if (is_lasting()) status.unsaved = unsaved_;
   if (std::string stale = node_.services.program_listings().stale_proxies_text(); !stale.empty())
     status.warnings.push_back(std::move(stale));
-  for (const Move& move : moves())
-    if (std::optional<std::string> warning = data_warning(move))
-      status.warnings.push_back(*std::move(warning));
   const bool had_programs =
       !node_.services.program_listings().all().empty() || std::ranges::any_of(moves(), &Move::is_program);
   status.has_failed_proxies = had_programs && !node_.services.program_listings().failed_proxies().empty();
   return status;
-}
-
-std::optional<std::string> Drainer::data_warning(const Move& move) const {
-  const Deployment* const deployment = table_.snapshot().find(move.service);
-  if (deployment == nullptr || !deployment->has_number() || deployment->is_stateful() ||
-      !move.obstacle.empty())
-    return std::nullopt;
-  const std::string& self = node_.facts.node_id;
-  const bool has_data = data_.sight(move.service).has_files.value_or(deployment->had_data_on(self));
-  return left_data_warning({.service = move.service, .copies = {{.node = self, .has_data = has_data}}});
 }
 
 DrainStage Drainer::stage() const {

@@ -45,7 +45,7 @@ class Drainer final : public NodeDrain {
   void end_drain();
   [[nodiscard]] bool is_lasting() const;
   void refuse_calls_after_drain();
-  [[nodiscard]] std::optional<std::string> data_warning(const Move& move) const;
+  [[nodiscard]] bool has_looked_for_data();
 
   DeployContext& node_;
   const DeploymentStore& table_;
@@ -59,6 +59,8 @@ class Drainer final : public NodeDrain {
   std::shared_ptr<Drain> drain_;          // null unless a drain was requested
   std::weak_ptr<Drain> asking_drain_;     // the drain whose request to the writer is in flight
   std::weak_ptr<Drain> unlisting_drain_;  // the drain for which the proxies were asked
+  std::weak_ptr<Drain> looking_drain_,
+      looked_drain_;  // for which a look at the data folders has begun, and has ended
 };
 
 }  // namespace p2p

@@ -189,7 +189,8 @@ void Reservations::mark(Availability& copies, Instant now) const {
           copy = {.node = copy.node,
                   .state = KnownCopy::State::starting,
                   .reason = "its machine is being restarted",
-                  .has_data = copy.has_data};
+                  .has_data = copy.has_data,
+                  .is_pinned = copy.is_pinned};
 }
 
 /// None unless the claim, together with those that were granted, leaves the service no ready copy.
@@ -263,7 +264,7 @@ bool Reservations::is_needed_as_spare(const std::string& node, const ServiceCopi
   bool must_move = std::ranges::any_of(service.moving_from, is_leaving), is_replacement = false;
   for (const KnownCopy& copy : service.copies) {
     if (is_leaving(copy.node))
-      must_move = must_move || copy.may_serve();
+      must_move = must_move || (copy.may_serve() && !copy.is_pinned);
     else if (copy.serves())
       return false;
     else if (copy.node == node)

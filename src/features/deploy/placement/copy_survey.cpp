@@ -82,6 +82,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
                       .is_exclusive = deployment.is_exclusive(),
                       .failover = deployment.failover().setting,
                       .is_stateful = deployment.is_stateful()});
+    service.is_stateless = deployment.is_stateless();
+    if (!deployment.has_number()) service.runs_on = deployment.candidates();
     if (deployment.copies) {
       service.among = deployment.copies->among;
       service.credential = deployment.copies->credential;
@@ -97,9 +99,10 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
         service.copies.push_back(known_copy(deployment, node, fresh_from));
         service.copies.back().is_unlisted = is_unlisted;
         service.copies.back().has_data = node.has_data(deployment);
+        service.copies.back().is_pinned = node.pins(deployment);
         service.copies.back().awaits_data =
             service.is_stateful && deployment.had_data_on(node.id) && !node.has_data(deployment);
-        service.copies.back().is_deselected = service.among && !service.is_stateful &&
+        service.copies.back().is_deselected = service.among && !node.pins(deployment) &&
                                               node.neighbours.empty() && !service.among->matches(node.row);
         if (const ServiceReport* const own = node.report(deployment.service);
             own != nullptr && node.responds())

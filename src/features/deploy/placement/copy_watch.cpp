@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "deploy/plans/program_plan.hpp"
-#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "model/value_text.hpp"
 
@@ -85,6 +84,23 @@ void limit_ailing(std::vector<CopySite>& sites) {
     if (site.state == ailing && std::exchange(is_busy, true)) site.state = unready;
 }
 
+/// With `--copies all`, a machine that begins to match gets a copy. It must not take over from the only ones that have data:
+///
+///  1. The database runs on all machines with the label db, which is only db-1. That machine fails.
+///  2. db-2 joins with the same label. Its copy would serve an empty database.
+///  3. So it gets none, until db-1 returns, or an administrator restores a backup or accepts the loss.
+bool awaits_data_holders(const Deployment& deployment, const FleetNodes& fleet) {
+  if (deployment.has_number() || deployment.is_stateless()) return false;
+  bool is_away = false;
+  for (const std::string& id : deployment.select.exact_ids()) {
+    const FleetNode* const node = find_node(fleet, id);
+    if (node != nullptr ? !node->has_data(deployment) : !deployment.had_data_on(id)) continue;
+    if (node != nullptr && node->responds()) return false;
+    is_away = true;
+  }
+  return is_away;
+}
+
 /// The copies of a stateful service stay where they are, whatever happens to them or to their machines. Only those that have
 /// never been placed, or that an administrator has given up, are added.
 std::optional<Deployment> add_stateful_copies(Deployment deployment, FleetNodes& fleet,
@@ -99,10 +115,12 @@ std::optional<Deployment> add_stateful_copies(Deployment deployment, FleetNodes&
     sites.push_back(
         {.id = id, .folder = node != nullptr ? node->folder : "", .state = CopySite::State::running});
   }
+  const bool may_add = !awaits_data_holders(deployment, fleet);
   for (const FleetNode& node : fleet)
-    if (std::ranges::count(holders, node.id) == 0 && can_take_copy(node) && can_run(node, deployment) &&
-        !(must_be_direct && node.row.dials_out) && deployment.candidates().matches(node.row) &&
-        !deployment.was_moved_from(node.id) && is_allowed(node.id))
+    if (may_add && std::ranges::count(holders, node.id) == 0 && can_take_copy(node) &&
+        can_run(node, deployment) && !(must_be_direct && node.row.dials_out) &&
+        deployment.candidates().matches(node.row) && !deployment.was_moved_from(node.id) &&
+        is_allowed(node.id))
       sites.push_back(CopySite::of(node, deployment.service, CopySite::State::free));
   std::vector<std::string> placed;
   if (deployment.has_number())
@@ -286,9 +304,12 @@ CopyWatch::Sites CopyWatch::held_sites(const Deployment& deployment, const std::
   for (const std::string& id : holders) {
     const FleetNode unknown{.id = id}, *const known = find_node(fleet, id);
     const FleetNode& node = known != nullptr ? *known : unknown;
-    const State state = judge(deployment, node, fleet, now);
+    State state = judge(deployment, node, fleet, now);
+    const bool is_pinned = node.pins(deployment);
+    if (is_pinned) state = std::min(state, State::unready);
     if (state == State::lost && (known == nullptr || !node.is_expected())) continue;
     sites.push_back(CopySite::of(node, deployment.service, state));
+    sites.back().is_pinned = is_pinned;
     if (is_being_stopped(deployment, id)) sites.back().is_ready = false;
   }
   for (const auto& [id, move] : deployment.moves)
@@ -334,7 +355,7 @@ void CopyWatch::judge_replacements(const Deployment& deployment, Sites& sites, I
     CopySite& site = *at->second;
     const Held& held = held_.at(site.id);
     site.is_replacement = true;
-    if (must_be_ready && (site.state == State::unready || site.state == State::ailing) &&
+    if (must_be_ready && !site.is_pinned && (site.state == State::unready || site.state == State::ailing) &&
         held.readiness != Readiness::disabled && held.readiness != Readiness::on_hold)
       site.state = now - held.since >= longest_failure ? State::failed : State::starting;
   }
@@ -421,7 +442,7 @@ Deployment CopyWatch::with_holders(Deployment deployment, PlacedCopies placed, F
 
 std::optional<Deployment> CopyWatch::advance(const Deployment& deployment, FleetNodes& fleet,
                                              const IsAllowed& is_allowed, Instant now) {
-  if (stays_with_data(deployment)) {
+  if (deployment.is_stateful()) {
     *this = CopyWatch();
     return add_stateful_copies(deployment, fleet, is_allowed);
   }
@@ -437,7 +458,7 @@ std::optional<Deployment> CopyWatch::advance(const Deployment& deployment, Fleet
   limit_ailing(sites);
   const auto staying =
       std::ranges::count_if(sites, [](const CopySite& site) { return site.state < State::free; });
-  if (copies.count == 0 || std::cmp_less(staying, copies.count))
+  if (copies.count == 0 ? !awaits_data_holders(deployment, fleet) : std::cmp_less(staying, copies.count))
     add_vacant_sites(deployment, fleet, is_allowed, sites, now);
   PlacedCopies placed;
   if (copies.count == 0) {

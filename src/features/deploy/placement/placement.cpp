@@ -94,7 +94,7 @@ CopySite CopySite::of(const FleetNode& node, const std::string& service, State s
           .load = node.copies};
 }
 
-/// Nodes that hold a working copy come first, so nothing moves without a reason. Among free nodes, the first difference decides:
+/// Copies with data come first, the older ones before their replacements. Nodes that hold a working copy follow, so nothing moves without a reason. Among free nodes, the first difference decides:
 ///
 ///  1. It lacks fewer of the service's variables.
 ///  2. The service has not failed there, or has failed longer ago.
@@ -107,7 +107,8 @@ CopySite CopySite::of(const FleetNode& node, const std::string& service, State s
 PlacedCopies place_copies(const Copies& copies, std::vector<CopySite> sites) {
   std::ranges::sort(sites, {}, [](const CopySite& site) {
     // Of the drained nodes, one with a ready copy keeps it, whether it still runs calls or not.
-    return std::tuple(site.state == CopySite::State::idle ? CopySite::State::leaving : site.state,
+    return std::tuple(!site.is_pinned, site.is_pinned && site.is_replacement,
+                      site.state == CopySite::State::idle ? CopySite::State::leaving : site.state,
                       !site.is_ready, site.state, site.is_replacement, site.missing_vars, site.failed_at,
                       site.is_claimed, !site.has_files, site.is_roaming, site.load, site.is_coordinator,
                       std::string_view(site.id));

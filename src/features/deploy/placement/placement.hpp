@@ -34,6 +34,7 @@ struct CopySite {
   std::string folder{};  ///< sites with the same one count once; empty: not known
   State state = State::free;
   bool is_ready = false;
+  bool is_pinned = false;       ///< its copy stays with its data, whatever its state
   bool is_replacement = false;  ///< another copy waits until this one is ready
   bool has_files = false, is_roaming = false, is_claimed = false, is_coordinator = false;
   std::size_t missing_vars = 0;

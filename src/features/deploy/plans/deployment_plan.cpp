@@ -278,6 +278,8 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     next.stop_first_packages = {request.package};
   if (request.is_stateful || std::ranges::count(request.settings, stateful_setting) > 0)
     next.stateful_packages = {request.package};
+  else if (std::ranges::count(request.settings, stateless_setting) > 0)
+    next.stateless_packages = {request.package};
   const std::vector<std::string> matching = ids_of(*chosen, [](const FleetNode&) { return true; });
   const Deployment undeployed = undeployed_row(request.service);
   const Deployment& known = current != nullptr ? *current : undeployed;
@@ -306,7 +308,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
     next.select = settled(select, *chosen, fleet);
     next.by_labels = label_selector(select, fleet);
   }
-  if (stays_with_data(next) && !is_canary) pin_stateful_copies(next, fleet);
+  if (next.is_stateful() && !is_canary) pin_stateful_copies(next, fleet);
   if (current != nullptr && (is_canary || keeps_selection))
     next.asked = current->asked;
   else
@@ -322,6 +324,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
                   .is_canary = is_canary,
                   .batch = request.batch};
   next.rollout.renews_account = !only_changes_placement(current, request);
+  next.is_renewed = next.rollout.renews_account;
   skip_disabled_copies(next, fleet);
   if (!is_canary) next.rollout.removes = nodes_losing_service(known, next, fleet);
   note_inherited_copies(known, next, fleet);

@@ -89,6 +89,7 @@ std::vector<std::string> new_settings_of(std::string_view service_toml) {
             settings ? settings->find(setting.substr(0, setting.find('='))) : nullptr;
         flag != nullptr && flag->value == Value(true))
       used.emplace_back(setting);
+  if (settings && states_no_data(*settings)) used.emplace_back(stateless_setting);
   if (settings && has_setting(*settings, stop_first_setting)) used.emplace_back(stop_first_setting);
   if (settings && has_implied_var_types(*settings)) used.emplace_back(implied_var_type_setting);
   return used;

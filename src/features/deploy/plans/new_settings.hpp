@@ -18,6 +18,8 @@ namespace p2p {
 /// These two are listed beside the key if its value is true.
 inline constexpr std::string_view exclusive_setting = "exclusive=true";
 inline constexpr std::string_view stateful_setting = "stateful=true";
+/// Also listed for the relay of release 1.5.0.
+inline constexpr std::string_view stateless_setting = "stateful=false";
 /// Every release knows it. It is listed because plans depend on it.
 inline constexpr std::string_view stop_first_setting = "reload=stop-first";
 /// This is not a key of service.toml. It is listed if the package exceeds the limits of earlier releases.

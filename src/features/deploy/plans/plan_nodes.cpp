@@ -24,10 +24,9 @@ std::vector<std::string> ids_of(const NodesInPlan& nodes,
 
 Result<NodesInPlan> choose_holders(const Deployment& current, Deployment& next, const FleetNodes& fleet) {
   using State = CopySite::State;
-  std::vector<CopySite> sites;
+  std::vector<CopySite> sites = sites_with_data(current, next, fleet);
   std::vector<std::string> ids;
   const bool must_be_direct = next.has_number() && needs_direct_nodes(next, fleet);
-  if (stays_with_data(current) || stays_with_data(next)) sites = sites_with_data(current, next, fleet);
   for (const CopySite& site : sites) ids.push_back(site.id);
   const std::vector<std::string> staying = ids;
   for (const FleetNode& node : fleet) {
@@ -53,9 +52,8 @@ Result<NodesInPlan> choose_holders(const Deployment& current, Deployment& next, 
     if (const FleetNode* const node = find_node(fleet, id)) chosen.push_back(node);  // or it is forgotten
   if (chosen.empty())
     return fail(
-        Error(Errc::conflict,
-              fmt::format("{} is stateful, and its data is on {}, which is forgotten; nothing was changed",
-                          next.service, fmt::join(ids, ", ")))
+        Error(Errc::conflict, fmt::format("{} has its data on {}, which is forgotten; nothing was changed",
+                                          next.service, fmt::join(ids, ", ")))
             .with("hint", "p2p_admin status says how to start it on another machine"));
   next.select = selector_of_ids(std::move(ids));
   return chosen;
@@ -64,7 +62,8 @@ Result<NodesInPlan> choose_holders(const Deployment& current, Deployment& next, 
 std::vector<RolloutNode> steps_for(NodesInPlan chosen, const Deployment& next, const Batch& batch) {
   const std::string& service = next.service;
   // The copies that serve go last, so that others can take over from them.
-  if (next.stops_first())
+  if (next.stops_first() ||
+      std::ranges::any_of(chosen, [&](const FleetNode* node) { return node->pins(next); }))
     std::ranges::sort(chosen, {},
                       [&](const FleetNode* node) { return std::pair(node->has_ready(service), node->id); });
   std::vector<NodeToPlan> nodes;

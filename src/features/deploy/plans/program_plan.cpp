@@ -16,7 +16,7 @@ void forget_unused_programs(Deployment& next) {
     for (const Deployment::Release& release : next.before->history) needed.push_back(release.package);
   std::erase_if(next.files, [&](const auto& each) { return std::ranges::count(needed, each.first) == 0; });
   std::erase_if(next.programs, [&](const auto& each) { return std::ranges::count(needed, each.first) == 0; });
-  for (auto* const packages : {&next.stop_first_packages, &next.stateful_packages})
+  for (auto* const packages : {&next.stop_first_packages, &next.stateful_packages, &next.stateless_packages})
     std::erase_if(*packages, [&](const std::string& each) { return std::ranges::count(needed, each) == 0; });
 }
 

@@ -23,6 +23,11 @@ NodeRow row_or_id(const FleetNodes& fleet, const std::string& id) {
   return node != nullptr ? node->row : NodeRow{.id = id};
 }
 
+bool is_pinned_on(const Deployment& deployment, const FleetNodes& fleet, const std::string& id) {
+  const FleetNode* const node = find_node(fleet, id);
+  return node != nullptr ? node->pins(deployment) : deployment.is_pinned_on(id, deployment.had_data_on(id));
+}
+
 bool is_present(const FleetNodes& fleet, const std::string& id) {
   const FleetNode* const node = find_node(fleet, id);
   return node != nullptr && !node->is_off;
@@ -53,7 +58,11 @@ std::vector<std::string> present_holders(const Deployment& current, const FleetN
 std::vector<std::string> nodes_with_live_data(const Deployment& current, const FleetNodes& fleet) {
   std::set<std::string> ids(current.data_nodes.begin(), current.data_nodes.end());
   std::erase_if(ids, [&](const std::string& id) {
-    return lists_id(current.data_left_on, id) || is_outdated_on(current, id);
+    const FleetNode* const node = find_node(fleet, id);
+    // Only a stateful copy waits for files that are gone.
+    const bool is_emptied = !current.is_stateful() && node != nullptr && !node->has_data(current);
+    return lists_id(current.data_left_on, id) || is_outdated_on(current, id) || is_emptied ||
+           (current.is_stateless() && node == nullptr);
   });
   for (const FleetNode& node : fleet)
     if (current.is_placed_on(node.row) && node.responds() && node.has_data(current)) ids.insert(node.id);
@@ -78,7 +87,7 @@ struct DataSpread {
 };
 
 DataSpread data_spread(const Deployment& current, const Deployment& next, const FleetNodes& fleet) {
-  if (!stays_with_data(next)) return {};
+  if (next.is_stateless()) return {};
   DataSpread spread{present_holders(current, fleet), selected_ids(next, fleet),
                     nodes_with_live_data(current, fleet)};
   if (spread.with_data.empty()) return spread;
@@ -92,8 +101,8 @@ DataSpread data_spread(const Deployment& current, const Deployment& next, const 
 }
 
 std::string replaced_data_text(const std::string& service, const DataSpread& spread) {
-  return fmt::format("{} is stateful, and its data on {} would stay behind while {} would serve without it",
-                     service, names_text(spread.left), names_text(spread.empty));
+  return fmt::format("the data of {} on {} would stay behind, while {} would serve without it", service,
+                     names_text(spread.left), names_text(spread.empty));
 }
 
 std::string replaced_data_advice(const Deployment& current, const DataSpread& spread) {
@@ -107,6 +116,37 @@ std::string replaced_data_advice(const Deployment& current, const DataSpread& sp
       "omit the selectors to keep its machines; or move it with `p2p_admin service backup {0} FILE` and "
       "`p2p_admin service restore {0} FILE --node {1}`",
       current.service, spread.empty.front());
+}
+
+/// The machines that may have brought the data of a stateful service from a former cluster, and cannot be asked.
+std::vector<std::string> unasked_nodes(const Deployment& current, const Deployment& next,
+                                       const FleetNodes& fleet) {
+  std::vector<std::string> ids;
+  if (!next.is_stateful() || !current.was_first_undone()) return ids;
+  for (const FleetNode& node : fleet)
+    if (node.is_expected() && !node.responds() && !node.row.is_roaming && !node.has_files(next.service) &&
+        !lists_id(current.data_given_up_on, node.id) && !next.select.matches(node.row))
+      ids.push_back(node.id);
+  return ids;
+}
+
+/// Why `next` would lack some of the service's data; empty if it would not.
+std::string missing_data_text(const Deployment& current, const Deployment& next, const FleetNodes& fleet) {
+  const DataSpread spread = data_spread(current, next, fleet);
+  const std::string& service = next.service;
+  if (spread.replaces_data())
+    return fmt::format("{} ({})", replaced_data_text(service, spread), replaced_data_advice(current, spread));
+  if (!spread.empty.empty())
+    return fmt::format("{} would start on {} without the data that it has on {}", service,
+                       names_text(spread.empty), names_text(spread.with_data));
+  std::vector<std::string> dropped;
+  std::ranges::set_intersection(spread.left, spread.before, std::back_inserter(dropped));
+  if (!dropped.empty())
+    return fmt::format("{} would continue without the data that it has on {}", service, names_text(dropped));
+  const std::vector<std::string> unasked = unasked_nodes(current, next, fleet);
+  if (unasked.empty() || !spread.with_data.empty()) return {};
+  return fmt::format("{} would start with an empty folder, and {} cannot be asked whether it has data there",
+                     service, names_text(unasked));
 }
 
 Error refusal_for_data(std::string message, std::string hint) {
@@ -234,13 +274,33 @@ std::vector<std::string> move_warnings(const Deployment& next, const std::string
   return warnings;
 }
 
+/// A copy that is not stateful does not wait for its data, so that has to be there first.
+Result<CopyChange> plan_move_to_files(const Deployment& current, const std::string& from,
+                                      const std::string& to, const FleetNodes& fleet, bool after_restore) {
+  const std::string& service = current.service;
+  if (!after_restore && find_node(fleet, to)->has_files(service) != true)
+    return fail(refusal_for_data(
+        fmt::format("{}: its data folder on {} is empty, so its copy would start there without data", service,
+                    to),
+        fmt::format(
+            "restore a backup there, which also moves the copy: p2p_admin service restore {} FILE --node {}",
+            service, to)));
+  Deployment next = current;
+  pin_stateful_copies(next, fleet);
+  replace_holder(next, from, to);
+  give_up_data(next, from);
+  forget_data(next, to);
+  record_data(next, to, false);
+  std::vector<std::string> warnings = move_warnings(next, from, to, fleet, after_restore);
+  return CopyChange{std::move(next), std::move(warnings)};
+}
+
 }  // namespace
 
-bool stays_with_data(const Deployment& deployment) { return deployment.is_stateful(); }
-
 void keep_stateful_record(const Deployment& current, Deployment& next) {
-  for (const std::string& package : current.stateful_packages)
-    if (!lists_id(next.stateful_packages, package)) next.stateful_packages.push_back(package);
+  for (const auto list : {&Deployment::stateful_packages, &Deployment::stateless_packages})
+    for (const std::string& package : current.*list)
+      if (!lists_id(next.*list, package)) (next.*list).push_back(package);
   // Once the service is not stateful, its copies may have been placed there again.
   next.moved_from = current.moved_from;
   next.last_move = current.last_move;
@@ -291,16 +351,21 @@ void pin_stateful_copies(Deployment& next, const FleetNodes& fleet) {
 std::vector<CopySite> sites_with_data(const Deployment& current, const Deployment& next,
                                       const FleetNodes& fleet) {
   using State = CopySite::State;
-  const std::vector<std::string> holders = present_holders(current, fleet),
-                                 with_data = nodes_with_live_data(current, fleet);
+  const bool is_stateful = current.is_stateful() || next.is_stateful();
+  // A rollback's row learns of its version's settings only later.
+  if (!is_stateful && (next.is_stateless() || lists_id(current.stateless_packages, next.package))) return {};
+  std::vector<std::string> holders = present_holders(current, fleet);
+  const std::vector<std::string> with_data = nodes_with_live_data(current, fleet);
+  if (!is_stateful) std::erase_if(holders, [&](const std::string& id) { return !lists_id(with_data, id); });
   // A copy stays on a machine that has lost its label, unless the selection itself is changed.
-  const bool is_same_selection =
-      stays_with_data(current) && selector_value(current.candidates()) == selector_value(next.candidates());
+  const bool is_same_selection = !current.package.empty() && !current.is_stateless() &&
+                                 selector_value(current.candidates()) == selector_value(next.candidates());
   std::vector<CopySite> sites;
   const auto add = [&](const std::string& id, State state) {
     const FleetNode* const node = find_node(fleet, id);
     sites.push_back(node != nullptr ? CopySite::of(*node, next.service, state)
                                     : CopySite{.id = id, .state = state});
+    sites.back().is_pinned = state == State::running;
   };
   for (const std::string& id : holders)
     if (is_same_selection || next.candidates().matches(row_or_id(fleet, id)))
@@ -315,7 +380,7 @@ std::vector<CopySite> sites_with_data(const Deployment& current, const Deploymen
 Result<void> check_copies_have_data(const Deployment& current, const Deployment& next,
                                     const FleetNodes& fleet) {
   if (auto checked = check_no_copy_awaits_data(current, next, fleet); !checked) return checked;
-  if (!stays_with_data(next)) return {};
+  if (!next.is_stateful()) return {};
   for (const std::string& id : selected_ids(next, fleet))
     if (lists_id(next.moved_from, id))
       return fail(refusal_for_data(
@@ -335,15 +400,10 @@ Result<void> check_copies_have_data(const Deployment& current, const Deployment&
 ///  3. An administrator accepts the loss on db-1, and the deployment succeeds.
 std::optional<Risk> empty_copy_risk(const Deployment& current, const Deployment& next,
                                     const FleetNodes& fleet) {
-  const DataSpread spread = data_spread(current, next, fleet);
-  if (spread.empty.empty()) return std::nullopt;
-  if (spread.replaces_data())
-    return Risk{Risk::Kind::data, next.service,
-                fmt::format("{} ({})", replaced_data_text(next.service, spread),
-                            replaced_data_advice(current, spread))};
-  return Risk{Risk::Kind::data, next.service,
-              fmt::format("{} is stateful, and would start on {} without the data that it has on {}",
-                          next.service, names_text(spread.empty), names_text(spread.with_data))};
+  std::string text = missing_data_text(current, next, fleet);
+  if (text.empty()) return std::nullopt;
+  if (!next.is_stateful()) text += "; if its files are disposable, set `stateful = false` in service.toml";
+  return Risk{Risk::Kind::data, next.service, std::move(text)};
 }
 
 Result<void> check_no_data_is_left(const Deployment& current, const Deployment& next,
@@ -368,9 +428,8 @@ void record_planned_data(const Deployment& current, Deployment& next, const Flee
 std::vector<std::string> stateful_warnings(const Deployment& next) {
   if (!next.is_stateful() || next.package.empty() || next.rollout.is_canary) return {};
   if (!lists_id(next.stateful_packages, next.package))
-    return {
-        next.service +
-        ": this version lacks `stateful = true`, so its copies may move, or start with an empty data folder"};
+    return {next.service +
+            ": this version lacks `stateful = true`, so its copies may start with an empty data folder"};
   if (next.copies && next.copies->replace_unhealthy.count() > 0)
     return {next.service +
             " is stateful, so --replace-unhealthy has no effect; to restart an unhealthy copy in place, set "
@@ -384,11 +443,10 @@ Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::stri
   const FleetNode* const known = find_node(fleet, node);
   const ServiceReport* const report =
       known != nullptr && known->responds() ? known->report(service) : nullptr;
-  const bool holds_stateful = current.is_stateful() && lists_id(selected_ids(current, fleet), node);
-  const bool gives_up_place = holds_stateful && current.copies && !is_present(fleet, node);
+  const bool is_pinned = is_pinned_on(current, fleet, node) && lists_id(selected_ids(current, fleet), node);
+  const bool gives_up_place = is_pinned && current.copies && !is_present(fleet, node);
   // It may have lost its data, and written new files, before it became stateful.
-  if (holds_stateful && report != nullptr && report->has_data == true &&
-      !lists_id(current.data_lost_on, node))
+  if (is_pinned && report != nullptr && report->has_data == true && !lists_id(current.data_lost_on, node))
     return fail(
         Errc::conflict,
         fmt::format("{}: its data folder on {} has files, so there is no loss to accept", service, node));
@@ -407,7 +465,7 @@ Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::stri
     if (current.has_number())
       change.warnings.push_back(fmt::format(
           "{}: another machine takes the place of {}, and starts without its data", service, node));
-  } else if (holds_stateful) {
+  } else if (is_pinned && current.is_stateful()) {
     change.warnings.push_back(
         fmt::format("{}: its copy on {} may now start with an empty data folder", service, node));
   }
@@ -417,11 +475,11 @@ Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::stri
 Result<CopyChange> plan_move(const Deployment& current, std::string from, const std::string& to,
                              const FleetNodes& fleet, bool after_restore) {
   const std::string& service = current.service;
-  if (!current.is_stateful())
-    return fail(
-        Error(Errc::conflict, service + " is not deployed as a stateful service, so it has no copy to move")
-            .with("reason", "not_stateful")
-            .with("hint", "choose its machines with p2p_admin deploy"));
+  if (current.package.empty() || current.is_stateless())
+    return fail(Error(Errc::conflict,
+                      service + " is not deployed, or has `stateful = false`, so it has no data to move")
+                    .with("reason", "not_stateful")
+                    .with("hint", "choose its machines with p2p_admin deploy"));
   const std::vector<std::string> holders = selected_ids(current, fleet);
   if (lists_id(holders, to)) {
     if (from.empty() || from == to || lists_id(current.moved_from, from)) return CopyChange{current};
@@ -438,6 +496,7 @@ Result<CopyChange> plan_move(const Deployment& current, std::string from, const 
                 fmt::format("{} has no copy on {}, only on {}", service, from, names_text(holders)));
   if (auto checked = check_no_rollout(current); !checked) return fail(checked.error());
   if (auto checked = check_destination(current, from, to, fleet); !checked) return fail(checked.error());
+  if (!current.is_stateful()) return plan_move_to_files(current, from, to, fleet, after_restore);
   Deployment next = current;
   pin_stateful_copies(next, fleet);
   replace_holder(next, from, to);
@@ -463,11 +522,11 @@ Result<CopyChange> plan_move(const Deployment& current, std::string from, const 
 }
 
 std::vector<std::string> absent_holders(const Deployment& deployment, const FleetNodes& fleet) {
-  if (!deployment.is_stateful()) return {};
+  if (!deployment.is_stateful() && (!deployment.copies || deployment.data_nodes.empty())) return {};
   std::vector<std::string> ids = selected_ids(deployment, fleet);
   // Nothing waits for a forgotten machine that had no data and takes no other machine's place.
   std::erase_if(ids, [&](const std::string& id) {
-    return is_present(fleet, id) ||
+    return is_present(fleet, id) || !is_pinned_on(deployment, fleet, id) ||
            (find_node(fleet, id) == nullptr && !deployment.had_data_on(id) && !deployment.has_number());
   });
   return ids;

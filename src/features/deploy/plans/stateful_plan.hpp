@@ -1,4 +1,4 @@
-// The rules by which plans keep the copies of a stateful service with their data, and the two changes by which an administrator
+// The rules by which plans keep copies with their data, and the two changes by which an administrator
 // separates them: accepting a loss, and moving a copy (docs/adr/0084-a-stateful-copy-stays-with-its-data.md).
 //
 // Pure. Threads: any.
@@ -13,10 +13,7 @@
 
 namespace p2p {
 
-/// Whether its copies stay with their data. Plans and the placement of copies decide that here, and nowhere else.
-[[nodiscard]] bool stays_with_data(const Deployment& deployment);
-
-/// Gives a row that takes the place of `current` its stateful versions, and the nodes from which copies were moved.
+/// Gives a row that takes the place of `current` its stateful and stateless versions, and the nodes from which copies were moved.
 void keep_stateful_record(const Deployment& current, Deployment& next);
 /// Advances `last_move` if `next` changes `moved_from`.
 void stamp_moves(const Deployment& current, Deployment& next, WallTime now);
@@ -34,7 +31,7 @@ void pin_stateful_copies(Deployment& next, const FleetNodes& fleet);
 /// can accept that.
 [[nodiscard]] Result<void> check_copies_have_data(const Deployment& current, const Deployment& next,
                                                   const FleetNodes& fleet);
-/// If `next` would serve a folder without the service's data, while that exists on another machine.
+/// If `next` would serve without some of the service's data, while that exists or may exist on another machine.
 [[nodiscard]] std::optional<Risk> empty_copy_risk(const Deployment& current, const Deployment& next,
                                                   const FleetNodes& fleet);
 /// For rollbacks, which accept no risks: conflict if that data would also stay behind.
@@ -54,11 +51,11 @@ struct CopyChange {
 [[nodiscard]] Result<CopyChange> plan_accepted_loss(const Deployment& current, const std::string& node,
                                                     const FleetNodes& fleet);
 /// Places the copy of `from` on `to`, which then counts as having had data. `from` may be empty if it is obvious.
-/// `after_restore`: a backup is restored on `to` first, which changes only the warnings.
+/// `after_restore`: a backup is restored on `to` first. A copy that is not stateful moves only to a folder with files.
 [[nodiscard]] Result<CopyChange> plan_move(const Deployment& current, std::string from, const std::string& to,
                                            const FleetNodes& fleet, bool after_restore = false);
 
-/// The nodes that hold a stateful copy, and are off or forgotten.
+/// The nodes that hold a pinned copy, and are off or forgotten.
 [[nodiscard]] std::vector<std::string> absent_holders(const Deployment& deployment, const FleetNodes& fleet);
 
 }  // namespace p2p

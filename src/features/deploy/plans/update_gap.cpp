@@ -18,8 +18,9 @@ std::string one_batch_gap(const Deployment& next, const ProgramFacts* program, b
   if (next.is_exclusive())
     return next.service + " is unavailable during each update, because it is exclusive";
   // Neither another port nor a copy with other data would help.
-  if (next.is_stateful())
-    return next.service + " is stateful, so its old version stops before the new one starts, and " +
+  if (next.is_stateful() || (!next.is_stateless() && !next.data_nodes.empty()))
+    return next.service + (next.is_stateful() ? " is stateful" : " has files in its data folder") +
+           ", so its old version stops before the new one starts, and " +
            (is_single ? "each update leaves a gap"
                       : "updating all copies at once leaves a gap; to avoid that, use a smaller --batch");
   const bool has_port = program != nullptr && program->has_port;

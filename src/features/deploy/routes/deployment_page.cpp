@@ -11,6 +11,7 @@
 #include "deploy/placement/placement.hpp"
 #include "deploy/plans/program_plan.hpp"
 #include "deploy/plans/rollback_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/releases/release_watch.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/routes/unmet_requests.hpp"
@@ -203,7 +204,8 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
   if (present >= wanted || (copies.count == 0 && older.empty() && placed >= wanted)) return {};
   parts.push_back(fmt::format("{} of {} {} {}", present, wanted, wanted == 1 ? "copy" : "copies",
                               deployment.is_rolling() ? "placed" : "running"));
-  if ((deployment.is_stateful() ? placed : std::min(able, placed)) < copies.count)
+  const bool is_pinned = deployment.is_stateful() || !absent_holders(deployment, fleet).empty();
+  if ((is_pinned ? placed : std::min(able, placed)) < copies.count)
     parts.emplace_back("too few matching machines are available");
   const auto shares_folder = [&](const FleetNode& node) {
     return !node.neighbours.empty() && copies.among.matches(node.row);

@@ -35,7 +35,9 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
   for (Deployment deployment : table_.snapshot().deployments) {
     if (deployment.package.empty() && !deployment.is_rolling()) continue;
     std::vector<std::string> absent;
-    if (deployment.is_stateful()) absent = absent_holders(deployment, fleet_.nodes_for(deployment.service));
+    const bool has_data = !deployment.data_nodes.empty() && !deployment.is_stateless();
+    if (deployment.is_stateful() || has_data)
+      absent = absent_holders(deployment, fleet_.nodes_for(deployment.service));
     deployment.select = indexed_selector(std::move(deployment.select));
     Array placed, canaries;
     for (const NodeRow& node : nodes)
@@ -54,6 +56,7 @@ Value DeploymentReader::outlines(const NodeRows& nodes) const {
                            {"has_copies", deployment.copies.has_value()},
                            {"file", deployment.file()},
                            {"is_stateful", deployment.is_stateful()},
+                           {"has_data", has_data},
                            {"absent", Array(absent.begin(), absent.end())},
                            {"moved_from", former},
                            {"data_lost_on", Array(missed.lost_on.begin(), missed.lost_on.end())},

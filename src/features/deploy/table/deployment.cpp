@@ -157,6 +157,8 @@ std::vector<const ProgramFacts*> Deployment::live_programs() const {
 }
 
 bool Deployment::stops_first(std::string_view version) const {
+  if (data_nodes.size() > data_left_on.size() && std::ranges::count(stateless_packages, version) == 0)
+    return true;
   if (const auto program = programs.find(version); program != programs.end())
     return program->second.stops_first;
   return is_exclusive() || std::ranges::count(stop_first_packages, version) > 0 ||
@@ -167,6 +169,22 @@ bool Deployment::is_stateful() const {
   if (stateful_packages.empty()) return false;
   const std::vector<std::string> live = live_packages();
   return std::ranges::find_first_of(live, stateful_packages) != live.end();
+}
+
+bool Deployment::is_stateless() const {
+  return std::ranges::count(stateless_packages, package) > 0 && !is_stateful();
+}
+
+/// A copy may write its first file only when it stops:
+///
+///  1. web-1 is drained while its data folder is empty, and its copy begins to move.
+///  2. If it has files before a replacement serves, it stays. So does an exclusive copy, whose successor has not started yet.
+///  3. Otherwise the replacement may have confirmed work already. The copy leaves, and its files count as left behind.
+bool Deployment::is_pinned_on(std::string_view node, bool has_data) const {
+  if (is_stateful()) return true;
+  const std::optional<CopyMove> move = move_of(node);
+  const bool is_replaced = !is_exclusive() && (move == CopyMove::replaced || move == CopyMove::stopping);
+  return has_data && !is_stateless() && !is_replaced;
 }
 
 bool Deployment::is_from_owner(std::string_view version) const {

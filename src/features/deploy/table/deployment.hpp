@@ -175,6 +175,7 @@ struct Deployment {
   std::optional<ReleaseRun> release{};  ///< of this rollout, or of an earlier one if it may still be running
   std::vector<std::string> stop_first_packages{};  ///< those with reload = "stop-first"
   std::vector<std::string> stateful_packages{};    ///< those with stateful = true
+  std::vector<std::string> stateless_packages{};   ///< those with stateful = false
   /// Those that a user has deployed by the rule `own:`. They never run under a node's account; see owner_checks.hpp.
   std::vector<std::string> owner_packages{};
   /// Sorted ids of the nodes on which it has or had data, also those that are off or hold no copy. See data_record.hpp.
@@ -184,6 +185,8 @@ struct Deployment {
   std::vector<std::string> data_left_on{};  ///< those of them whose copy was replaced by one on another node
   /// The nodes whose loss an administrator has accepted. Files that are still there do not count as data.
   std::vector<std::string> data_given_up_on{};
+  /// False while the row says only what release 1.5.0 has recorded about data: it was not deployed since, and has lost no data.
+  bool is_renewed = false;
   /// The nodes from which an administrator has moved a stateful copy. Their data is outdated, so they get no copy.
   std::vector<std::string> moved_from{};
   std::uint64_t last_move = 0;        ///< when `moved_from` was last changed, in milliseconds; it only grows
@@ -233,12 +236,16 @@ struct Deployment {
   /// The versions that may be running, beginning with the one that has completed its rollout.
   [[nodiscard]] std::vector<std::string> live_packages() const;
   [[nodiscard]] std::vector<const ProgramFacts*> live_programs() const;
-  /// Whether a running copy stops before this version starts.
+  /// Whether a running copy stops before this version starts. Of the copies' data, it knows only `data_nodes`.
   [[nodiscard]] bool stops_first(std::string_view version) const;
   /// Whether that is so for one of `live_packages`.
   [[nodiscard]] bool stops_first() const;
   /// Whether one of `live_packages` has stateful = true.
   [[nodiscard]] bool is_stateful() const;
+  /// Whether the deployed version has stateful = false, and is not still replacing a stateful one.
+  [[nodiscard]] bool is_stateless() const;
+  /// Whether the copy on this node is neither moved nor replaced. Every plan and placement decides that here.
+  [[nodiscard]] bool is_pinned_on(std::string_view node, bool has_data) const;
   [[nodiscard]] bool is_from_owner(std::string_view version) const;
   [[nodiscard]] bool had_data_on(std::string_view node) const;
   [[nodiscard]] bool was_moved_from(std::string_view node) const;

@@ -150,6 +150,8 @@ constexpr auto deployment_fields = placement_fields_and<Deployment>(
     field<&Deployment::claimed_nodes>("claimed_nodes").omit_empty(),
     field<&Deployment::stop_first_packages>("stop_first").omit_empty(),
     field<&Deployment::stateful_packages>("stateful").omit_empty(),
+    field<&Deployment::stateless_packages>("stateless").omit_empty(),
+    field<&Deployment::is_renewed>("is_renewed").omit_empty(),
     field<&Deployment::owner_packages>("owner_packages").omit_empty(),
     field<&Deployment::data_nodes>("data_nodes").omit_empty(),
     field<&Deployment::data_lost_on>("data_lost_on").omit_empty(),

@@ -64,6 +64,9 @@ struct FleetNode {
     if (reported && !is_off && !is_silent) return *reported;
     return reported.value_or(false) || deployment.had_data_on(id);
   }
+  [[nodiscard]] bool pins(const Deployment& deployment) const {
+    return deployment.is_pinned_on(id, has_data(deployment));
+  }
   /// Whether the service's data folder had files when it last looked, even if it holds no copy. None if that is not known.
   [[nodiscard]] std::optional<bool> has_files(std::string_view service) const {
     if (const ServiceReport* const known = report(service); known != nullptr && known->has_data)

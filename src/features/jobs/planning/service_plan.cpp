@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "fleet/left_data.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "model/protocol_level.hpp"
 
@@ -92,7 +91,7 @@ void count_returning_copies_as_ready(Availability& now, const RestartingNodes& r
   for (ServiceCopies& service : now.services)
     for (KnownCopy& copy : service.copies)
       if (restarting.contains(copy.node))
-        copy = {.node = copy.node, .has_data = copy.has_data};
+        copy = {.node = copy.node, .has_data = copy.has_data, .is_pinned = copy.is_pinned};
       else if (copy.state == KnownCopy::State::starting)
         copy.state = KnownCopy::State::ready;
 }
@@ -164,9 +163,6 @@ ServiceEffects service_effects(const JobRecord& job, const JobMachines& machines
     largest = std::max(largest, turn.drained.size() + turn.stopped.size());
   }
   ServiceEffects effects{.warnings = doubts_about(now, losses_of(now, whole))};
-  if (reboots)
-    std::ranges::move(left_data_warnings(now, {.drained = whole.stopped}),
-                      std::back_inserter(effects.warnings));
   count_returning_copies_as_ready(now, restarting);
   std::erase_if(now.services, [&](const ServiceCopies& service) {
     return std::cmp_greater(std::ranges::count_if(service.copies, &KnownCopy::serves), largest);

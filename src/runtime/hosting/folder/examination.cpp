@@ -152,6 +152,14 @@ ExaminationResult with_environment(ExaminationResult done, const ExaminationRequ
   return done;
 }
 
+/// Null if it cannot be made. A script needs no room on the disk to start, so it still starts then.
+std::shared_ptr<const ProgramCopy> saved_code(const ExaminationRequest& request, const Snapshot& code) {
+  const auto work = request.store.create_work_folder(request.listing.name, request.number);
+  if (!work) return nullptr;
+  const auto copy = std::make_shared<ProgramCopy>(*work);
+  return copy->save_code(code, request.services_dir + '/' + request.listing.name) ? copy : nullptr;
+}
+
 /// Services that are not C++ need no build; the files are only hashed here.
 ExaminationResult examine_script(const ExaminationRequest& request, const ServiceAccount& account,
                                  ServiceSource::Kind kind, ServiceSettings settings, Snapshot files_so_far) {
@@ -184,6 +192,7 @@ ExaminationResult examine_script(const ExaminationRequest& request, const Servic
   done.kind = kind;
   if (inputs.outside) done.shared_packages = inputs.for_service;
   if (need_not_load(request, done)) return done;
+  if (!account.own && !done.settings.process.manual) done.copy = saved_code(request, files_so_far);
   return with_environment(std::move(done), request, account, requirements, inputs);
 }
 

@@ -81,7 +81,7 @@ struct ExaminationResult {
   std::shared_ptr<PreparedBuild> build;
   std::optional<PythonEnvironment> environment;  ///< virtual environment of a Python service
   ServiceAccount account;
-  std::shared_ptr<const ProgramCopy> copy;  ///< of a program without its own account
+  std::shared_ptr<const ProgramCopy> copy;  ///< of a program or a script without its own account
 
   ServiceSettings settings;
   std::string service_toml;            ///< its text, for a program

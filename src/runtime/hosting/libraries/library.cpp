@@ -59,6 +59,7 @@ class LibraryInstance final : public ServiceInstance {
   [[nodiscard]] const std::string& content_hash() const override { return hash_; }
   [[nodiscard]] BaseService& object() override { return *object_; }
   [[nodiscard]] bool has_config_changed() const override { return overrides_config_changed(*object_); }
+  [[nodiscard]] bool has_hand_over() const override { return overrides_hand_over(*object_); }
 
   /// Loads the same file again, so that static variables are initialized again too.
   Recreated recreate() override {

@@ -442,19 +442,10 @@ class Linter {
     report_.service = description["service"].as_string();
     check_method_overrides();
     check_events();
-    check_hand_over(description);
     check_copied_host(description);
     add_findings(description["source_warnings"], false);
     for (LintFinding& finding : find_description_problems(description, name_, other_services(), sources_))
       report_.findings.push_back(std::move(finding));
-  }
-
-  void check_hand_over(const Value& description) {
-    if (description["hand_over"] != Value(true) || settings_.reload == ReloadMode::stop_first) return;
-    LintFinding finding = at_declaration("hand_over", sources_);
-    finding.level = Level::warning;
-    finding.message = ignored_hand_over_text;
-    report_.findings.push_back(std::move(finding));
   }
 
   /// The host.js of earlier templates calls only the methods that are declared.

@@ -102,7 +102,6 @@ Value describe(const DeclaredService& declared) {
     methods.push_back(std::move(method));
   }
   Value description = describe(declared.name, object);
-  if (declared.hand_over) description.set("hand_over", true);
   if (declared.folder_name) description.set("folder_name", true);
   return description;
 }

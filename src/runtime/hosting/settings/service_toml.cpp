@@ -323,6 +323,15 @@ constexpr Key<ServiceSettings> keys[] = {
 
 }  // namespace
 
+/// The relay of release 1.5.0 keeps its generated configuration in the data folder, and does not state `stateful`.
+bool states_no_data(const TomlNode& file) {
+  if (const TomlNode* const stated = file.find("stateful")) return stated->value == Value(false);
+  const TomlNode* const program = file.find("program");
+  if (program == nullptr || program->find("endpoints_signal") == nullptr) return false;
+  const TomlNode* const run = program->find("run");
+  return run != nullptr && run->value == Value(Array{"python3", "-IS", "relay.py"});
+}
+
 HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std::string_view text) {
   const std::string file = folder + '/' + std::string(service_toml_name);
   Result<TomlNode> parsed = read_toml(text, {service_toml_limit, max_dots});
@@ -339,6 +348,7 @@ HostingResult<ServiceSettings> read_service_toml(const std::string& folder, std:
   settings.file = file;
   const Digest digest = sha256(text);
   settings.hash = hex(as_text(digest));
+  settings.is_stateless = states_no_data(*parsed);
   TomlReader reader(file);
   reader.table(*parsed, "", keys, settings);
   read_service_vars(reader, *parsed, settings);

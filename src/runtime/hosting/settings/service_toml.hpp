@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/text/toml.hpp"
 #include "framework/service_settings.hpp"
 #include "hosting/hosting_result.hpp"
 
@@ -19,6 +20,9 @@ namespace p2p {
 
 inline constexpr std::string_view service_toml_name = "service.toml";
 inline constexpr std::size_t service_toml_limit = 64 * 1024;  ///< bytes; larger files are rejected
+
+/// Whether the file has `stateful = false`, or is that of the packaged relay.
+[[nodiscard]] bool states_no_data(const TomlNode& file);
 
 /// `folder`: of the service, for messages: "my_service/service.toml:3:5".
 [[nodiscard]] HostingResult<ServiceSettings> read_service_toml(const std::string& folder,
