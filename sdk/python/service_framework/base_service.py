@@ -68,8 +68,8 @@ class BaseService:
         """Runs when `config` has changed. If it raises, `config` is restored and the node reports the error."""
 
     def hand_over(self) -> Any:
-        """Returns state for the next version. Runs after cleanup(), and only matters when the next version starts
-        after this one has stopped (`reload = "stop-first"`)."""
+        """Returns state for the next version. Runs after cleanup(). A service that defines it stops before its
+        next version starts."""
 
     def take_over(self, state: Any) -> None:
         """Receives the state that the previous version returned from hand_over(). Runs before initialize(); not

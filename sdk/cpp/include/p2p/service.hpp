@@ -143,13 +143,12 @@ class P2P_API BaseService {
   /// old object, then take_over() on the new one with what it returned. No call begins in between.
   /// take_over() is not called when the state is null.
   ///
-  /// By default, and with `reload = "overlap"`, the new object has already been initialized, and the old one
-  /// may still be running its last calls (by default only streams and calls of more than 5 s). With
-  /// "stop-first", the old object has finished cleanup(), and initialize() of the new one follows take_over().
+  /// A service that overrides hand_over() stops before its next version starts. The old object has finished
+  /// cleanup(), and initialize() of the new one follows take_over(). Inside the node, that order needs
+  /// `reload = "stop-first"`; otherwise both objects are initialized when they are called.
   ///
-  /// Errors: if take_over() throws, the reload fails and the old version continues; hand_over() must
-  /// therefore return a copy and leave the object usable. If hand_over() throws, the new version starts
-  /// without state.
+  /// Errors: if take_over() throws, the reload fails, and the old version is started again with the state.
+  /// If hand_over() throws, the new version starts without state.
   /// Limits: both are plain functions that block the loop, so they must be fast.
   virtual Value hand_over();
   virtual void take_over(Value state);

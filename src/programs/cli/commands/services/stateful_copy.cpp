@@ -80,7 +80,7 @@ Command accept_loss_command() {
 
 Command move_copy_command() {
   return {.name = "move",
-          .purpose = "place a stateful copy on another machine, without copying its data",
+          .purpose = "place a copy that has data on another machine, without copying that data",
           .run = &connected<move_stateful_copy>,
           .arguments = {service_with_data},
           .options = {{"--node", "NODE", "the machine that gets the copy"},
