@@ -155,7 +155,7 @@ class Changes(NodeCase):
         self.wait_refusal("interval: is negative")
         self.assertEqual(self.call("look"), [pid, {"interval": 2}, 2])
 
-    def test_with_stop_first_the_state_is_handed_over(self):
+    def test_the_state_is_handed_over_and_returns_to_the_old_version_if_the_new_one_fails(self):
         members = """
     count = 0
 
@@ -170,8 +170,7 @@ class Changes(NodeCase):
     def take_over(self, state):
         self.count = state["count"]
 """
-        toml = 'reload = "stop-first"\n'
-        folder = self.start(marked("one", members, toml))
+        folder = self.start(marked("one", members))
         self.wait_mark("one")
         first = self.call("pid")
         self.assertEqual([self.call("add") for _ in range(3)], [1, 2, 3])
@@ -183,10 +182,38 @@ class Changes(NodeCase):
         self.wait_refusal("SyntaxError")
         self.assertEqual(self.call("add"), 5)
         replace(folder / "main.py", marked("bad", members)["main.py"] + "    async def initialize(self): 1 / 0")
-        self.node.wait_service(self.name, lambda entry: entry["status"] == "error")
+        self.wait_refusal("ZeroDivisionError")
+        self.wait_mark("another")
+        self.assertEqual(self.call("add"), 6)
         replace(folder / "main.py", marked("mended", members)["main.py"])
         self.wait_mark("mended")
-        self.assertEqual(self.call("add"), 6)
+        self.assertEqual(self.call("add"), 7)
+
+    def test_a_service_with_files_stops_first_unless_it_is_stateless(self):
+        members = """
+    async def initialize(self):
+        self.note("start")
+
+    async def cleanup(self):
+        self.note("stop")
+
+    def note(self, event):
+        with open(self.data_dir / "events", "a") as file:
+            file.write(event + " ")
+
+    @method()
+    async def events(self) -> str:
+        return (self.data_dir / "events").read_text()
+"""
+        folder = self.start(marked("one", members))
+        self.wait_mark("one")
+        replace(folder / "main.py", marked("two", members)["main.py"])
+        self.wait_mark("two")
+        self.assertEqual(self.call("events"), "start stop start ")
+        replace(folder / "service.toml", "stateful = false\n")
+        replace(folder / "main.py", marked("three", members)["main.py"])
+        self.wait_mark("three")
+        self.assertTrue(self.call("events").endswith(" start start stop "))
 
     def test_writes_during_reloads_are_there_afterwards(self):
         members = """

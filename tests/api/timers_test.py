@@ -35,10 +35,6 @@ FAILING = """
     async def scan(self, who):
         raise ValueError(f"no disk for the {who}")
 """
-HANDING = """
-    def hand_over(self):
-        return 1
-"""
 CPP = """
   Task<> initialize() override {
     std::ifstream file(data_dir() + "/numbers");
@@ -54,8 +50,11 @@ CPP = """
   }
   SERVICE_METHOD(next, ());
   int next() { return ++last_; }
-  Value hand_over() override { return last_; }
-  int last_ = 0;"""
+  SERVICE_METHOD(count, ());
+  int count() { return ++count_; }
+  Value hand_over() override { return count_; }
+  void take_over(Value state) override { count_ = state.as_int(); }
+  int last_ = 0, count_ = 0;"""
 SOURCE = small("here", members=CPP).replace("using namespace", "#include <fstream>\nusing namespace", 1)
 
 
@@ -63,8 +62,6 @@ class Timers(NodeCase):
     services = {
         "script": python_service(PYTHON),
         "failing": python_service(FAILING),
-        "ignored": python_service(HANDING),
-        "handed": python_service(HANDING, toml='reload = "stop-first"\n'),
         "inner": SOURCE,
         "outer": {"main.cpp": SOURCE, "service.toml": 'isolation = "process"\n'},
     }
@@ -99,17 +96,12 @@ class Timers(NodeCase):
             self.node.wait_log(f"| ValueError: no disk for the {who}\n")
         self.assertEqual(self.node.log().count(", in scan\n"), 2)
 
-    def test_lint_and_the_log_warn_only_about_a_hand_over_that_is_ignored(self):
-        folders = self.node.folders
-        for name in "ignored", "handed", "script":
-            _, printed, _ = harness.run_program(folders, "lint", folders.services / name)
-            self.assertEqual("warning: hand_over() is ignored" in printed, name == "ignored", printed)
-            self.assertEqual(f"Service.{name} | hand_over() is ignored" in self.node.log(), name == "ignored")
-        for name in "handed", "inner", "ignored", "outer":
-            self.assertEqual(self.reload(name), 200)
-        for name in "ignored", "outer":
-            self.node.wait_log(f"Service.{name} | the old version's state was discarded")
-        self.assertNotRegex(self.node.log(), r"Service\.(handed|inner) .*discarded")
+    def test_a_state_is_handed_over_without_any_setting(self):
+        for name in "inner", "outer":
+            with self.subTest(name):
+                before = self.node.call(f"{name}/count")
+                self.assertEqual(self.reload(name), 200)
+                self.assertEqual(self.node.call(f"{name}/count"), before + 1)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ EAGER = '[program]\nrun = ["sh", "-c", "touch $DATA_DIR/schema; exec sleep 9999"
 
 
 class LeftData(MachinesTest):
-    def test_a_reboot_names_the_data_and_status_notices_an_empty_folder_after_a_boot(self):
+    def test_a_reboot_leaves_the_copy_with_its_data_and_status_notices_an_empty_folder_after_a_boot(self):
         ctl, web = self.cluster(workers=1)
         ctl.run("mkdir /root/books /root/ledger /root/intact")
         for name, settings in ("books", IDLE), ("ledger", EAGER), ("intact", EAGER):
@@ -19,14 +19,14 @@ class LeftData(MachinesTest):
             ctl.run(f"p2p_admin deploy /root/{name} --node {web.name} --healthy-for 0s")
         ctl.run("p2p_admin deploy /root/books --copies 1 --healthy-for 0s")
         self.assertIn("Permission denied", web.run(f"runuser -u p2p_admin -- ls {DATA.format('books')}", code=2).err)
-        accept = "--accept outage"
-        self.assertNotIn("stays behind", ctl.run(f"p2p_admin reboot --node {web.name} {accept} --dry-run").err)
+        reboot = f"p2p_admin reboot --node {web.name} --accept outage:ledger,outage:intact"
+        self.assertNotIn("books: no ready copy", ctl.run(f"{reboot} --dry-run").err)
 
         web.put(DATA.format("books") + "/orders", "1000")
-        said = ctl.run(f"p2p_admin reboot --node {web.name} {accept} --yes", seconds=300).err
-        self.assertIn(f"books: its data stays behind on {web.name},", said)
-        self.assertNotIn("ledger: its data", said)
-        wait_for("the move in status", lambda: f"left on {web.name}" in ctl.run("p2p_admin status").out)
+        self.assertIn("--accept outage:books", ctl.run(f"{reboot} --yes", code=1).err)
+        ctl.run(f"{reboot} --accept outage:books --yes", seconds=300)
+        ctl.run(f"test ! -e {DATA.format('books')}")
+        self.assertEqual(ctl.run('p2p_admin run --in books -- \'cat "$DATA_DIR/orders"\'').out.split()[-1], "1000")
 
         web.run("systemctl stop p2p-admin@worker 'p2p-admin-service-*'")
         web.run(f"rm -r {DATA.format('ledger')}")

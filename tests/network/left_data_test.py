@@ -1,4 +1,4 @@
-"""Every plan that takes a copy from its data says so, and the cluster remembers which machines have data."""
+"""A copy stays with its files unless a request accepts their loss, and the cluster remembers which machines have data."""
 
 import contextlib
 import json
@@ -15,7 +15,7 @@ from testbed.wire import UnixConnection, exchange, until
 
 # With `eager` in its folder, it writes a file as soon as it starts, as a database does.
 PROGRAM = '[program]\nrun = ["sh", "-c", "[ ! -e eager ] || touch $DATA_DIR/schema; exec sleep 9999"]\n'
-LEFT = r"(\w+): its data stays behind on ([^;]*), and no other copy gets it;.*`stateful = true`.*service backup.*service restore"
+LEFT = r"(\w+): its data stays behind on ([^;]*), and no other copy gets it;.*service backup.*service restore"
 
 
 def left_in(text):
@@ -25,9 +25,9 @@ def left_in(text):
 class DataCase(NetworkCase):
     """Commands run on `ctl`."""
 
-    def folder(self, name, *files):
+    def folder(self, name, *files, settings=""):
         (folder := self.ctl.home / "work" / name).mkdir(parents=True, exist_ok=True)
-        (folder / "service.toml").write_text(PROGRAM)
+        (folder / "service.toml").write_text(settings + PROGRAM)
         for file in files:
             (folder / file).touch()
         done("chown", "-R", f"{self.ctl.user}:{self.ctl.user}", folder.parent)
@@ -46,6 +46,14 @@ class DataCase(NetworkCase):
 
     def deploy(self, folder, *flags):
         return self.left("deploy", folder, "--healthy-for", "0s", "--batch", "100%", *flags)
+
+    def refused(self, risk, *args):
+        ran = self.ctl.ran(*args)
+        self.assertEqual(ran.returncode, 1, ran)
+        self.assertRegex(ran.stderr, f"--accept \\S*{risk}")
+
+    def holders(self, name):
+        return self.ctl.json("deploy", "ls", name)["select"]["nodes"]
 
     def data(self, machine, name):
         return machine.state / "nodes/8001/data" / name
@@ -67,47 +75,105 @@ class Plans(DataCase):
         net = cls.enterClassContext(cluster("ctl", "web1", "web2"))
         cls.ctl, cls.web1, cls.web2 = net["ctl"], net["web1"], net["web2"]
 
-    def test_plans_ask_live_machines_and_a_drain_still_moves_the_copy(self):
+    def test_plans_ask_live_machines_and_a_drain_leaves_the_copy_with_its_first_file(self):
         self.ctl.run("label", "web1", "app=books")
         books = self.folder("books")
         self.deploy(books, "--label", "app=books", "--copies", "1")
         self.ctl.run("label", "web2", "app=books")
-        (file := books.with_name("cluster.toml")).write_text('format = 1\n[labels]\nweb1 = {}\n')
         (moved := books.with_name("moved.toml")).write_text(
             'format = 1\n[deployments.books]\nfolder = "books"\nselect = { nodes = ["web2"] }\n')
         (empty := books.with_name("empty.toml")).write_text("format = 1\n[deployments]\n")
         outage, removal = ("--accept", "outage"), ("--accept", "removal")
-        plans = [("drain", "web1"), ("reboot", "--node", "web1", *outage), ("label", "web1", "app-", *outage),
-                 ("deploy", books, "--node", "web2", *removal), ("deploy", "rm", "books"),
-                 ("forget", "web1", "--remove", *outage), ("token", "join", "--replace", "web1"), ("apply", file, *outage),
-                 ("apply", moved, *removal), ("apply", empty, "--prune", *outage)]
         orders = self.data(self.web1, "books") / "orders"
-        for plan in plans:
+        for plan in [("deploy", "rm", "books"), ("forget", "web1", "--remove", *outage), ("token", "join", "--replace", "web1"),
+                     ("apply", empty, "--prune", *outage), ("apply", moved, *removal, "--accept", "data")]:
             with self.subTest(plan):
                 orders.unlink(missing_ok=True)
                 self.assertEqual(self.left(*plan, "--dry-run"), [])
                 orders.touch()
                 self.assertEqual(set(self.left(*plan, "--dry-run")), {("books", "web1")})
                 self.assertEqual(self.left_over_http(*plan, "--dry-run")[0], ("books", "web1"))
-        self.assertEqual(self.left("drain", "web2", "--dry-run"), [])
+        for risk, *plan in [("outage:books", "drain", "web1"), ("data:books", "deploy", books, "--node", "web2", *removal),
+                            ("data:books", "deploy", "scale", "books", "2")]:
+            with self.subTest(plan):
+                orders.unlink()
+                self.ctl.run(*plan, "--dry-run")
+                orders.touch()
+                self.refused(risk, *plan, "--dry-run")
         self.assertEqual(self.deploy(books, "--same-nodes"), [])
 
-        self.addCleanup(self.ctl.run, "resume", "web1")
-        self.assertEqual(self.left("drain", "web1"), [("books", "web1")])
-        until(self.data(self.web2, "books").exists, self.web2.text)
-        self.assertFalse((self.data(self.web2, "books") / "orders").exists())
-        self.assertTrue(orders.exists())
-        self.wait_for_status("books has moved without its data, which was left on web1")
-        self.assertRegex(self.ctl.run("deploy", "ls", "books"), r"(?m)^data.nodes:? +web1$")
+        self.addCleanup(self.ctl.ran, "resume", "web1")
+        self.refused("outage:books", "drain", "web1")
+        self.ctl.run("drain", "web1", *outage)
+        self.ctl.run("resume", "web1")
+        self.assertIn("books: stays with its data on web1", self.ctl.ran("label", "web1", "app-").stderr)
+        self.assertEqual(self.holders("books"), ["web1"])
+        self.assertFalse(self.data(self.web2, "books").exists())
 
-    def test_fewer_copies_and_a_removal_name_the_data_and_keep_it(self):
+        self.deploy(books, "--node", "web2", *removal, "--accept", "data:books")
+        self.wait_for_status("problem.*books has moved without its data, which was left on web1")
+        self.assertRegex(self.ctl.run("deploy", "ls", "books"), r"(?m)^data.nodes:? +web1$")
+        self.assertTrue(orders.exists())
+
+    def test_a_stateless_copy_moves_and_its_files_are_no_problem(self):
+        cache = self.folder("cache", "eager", settings="stateful = false\n")
+        self.deploy(cache, "--node", "web*", "--copies", "1")
+        first, = self.holders("cache")
+        self.wait_until_remembered("cache", first)
+        self.addCleanup(self.ctl.run, "resume", first)
+        self.assertEqual(self.left("drain", first), [])
+        self.assertNotIn(first, self.holders("cache"))
+        self.assertNotIn("cache", self.ctl.run("status").replace("cached", ""))
+
+    def test_a_label_starts_no_copy_without_the_data(self):
+        self.ctl.run("label", "web1", "db=yes")
+        self.deploy(self.folder("every", "eager"), "--label", "db=yes", "--copies", "all")
+        self.refused("data:every", "label", "web2", "db=yes")
+        self.assertEqual(self.holders("every"), ["web1"])
+
+    def test_a_restore_on_another_machine_moves_the_copy_from_one_that_is_off(self):
+        self.deploy(self.folder("moving"), "--node", "web*", "--copies", "1", "--replace-after", "5s")
+        old, new = (self.web1, self.web2) if self.holders("moving") == ["web1"] else (self.web2, self.web1)
+        (self.data(old, "moving") / "orders").write_text("1000")
+        self.wait_until_remembered("moving", old.name)
+        self.ctl.run("service", "backup", "moving", archive := self.ctl.home / "work/moving.tar")
+        self.assertIn("would start there without data", self.ctl.ran("service", "move", "moving", "--node", new.name).stderr)
+        old.stop()
+        try:
+            self.wait_for_status(f"the data of moving is on {old.name}")
+            self.assertEqual(self.holders("moving"), [old.name])
+            self.ctl.run("service", "restore", "moving", archive, "--node", new.name, "--yes")
+        finally:
+            old.start("worker")
+        self.assertEqual(self.holders("moving"), [new.name])
+        self.assertEqual((self.data(new, "moving") / "orders").read_text(), "1000")
+        until(lambda: self.ctl.ran("status", "--check").returncode == 0, lambda: self.ctl.run("status"), 60)
+
+    def test_a_folder_that_its_service_has_emptied_is_no_loss_after_a_restart(self):
+        self.deploy(self.folder("spool"), "--node", "web1")
+        (item := self.data(self.web1, "spool") / "item").touch()
+        self.wait_until_remembered("spool", "web1")
+        item.unlink()
+        self.assertEqual(self.left("deploy", "rm", "spool", "--dry-run"), [])
+        self.deploy(self.folder("witness", "eager"), "--node", "web1")
+        self.wait_until_remembered("witness", "web1")
+        self.web1.stop()
+        shutil.rmtree(self.data(self.web1, "witness"))
+        self.web1.start("worker")
+        self.wait_for_status("witness has started without its data")
+        until(lambda: self.ctl.json("deploy", "ls", "spool")["nodes"][0]["running"], self.web1.text, 60)
+        self.assertNotIn("spool has started", self.ctl.run("status"))
+
+    def test_separate_files_are_a_problem_and_fewer_copies_keep_them(self):
         pair = self.folder("pair", "eager")
         self.deploy(pair, "--node", "web*", "--copies", "2")
         self.wait_until_remembered("pair", "web1", "web2")
-        (_, dropped), = self.deploy(pair, "--same-nodes", "--copies", "1")
-        kept, = self.ctl.json("deploy", "ls", "pair")["select"]["nodes"]
+        self.wait_for_status("problem.*the data of pair is split: its copies on web1.*web2")
+        self.refused("data:pair", "deploy", "scale", "pair", "1")
+        (_, dropped), = self.deploy(pair, "--same-nodes", "--copies", "1", "--accept", "data:pair")
+        kept, = self.holders("pair")
         self.assertEqual({dropped, kept}, {"web1", "web2"})
-        self.assertNotIn("without its data", self.ctl.run("status"))
+        self.assertNotRegex(self.ctl.run("status"), "without its data|is split")
         until(lambda: [row["node_id"] for row in self.ctl.json("deploy", "ls", "pair")["nodes"] if row["running"]] == [kept],
               self.ctl.text, 60)
         self.assertEqual(self.left("deploy", "rm", "pair"), [("pair", kept)])

@@ -10,6 +10,7 @@
 #include "deploy/data/data_warnings.hpp"
 #include "deploy/placement/copy_survey.hpp"
 #include "deploy/plans/deployment_plan.hpp"
+#include "deploy/plans/inherited_copies.hpp"
 #include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "fleet/left_data.hpp"
@@ -22,7 +23,7 @@ using DataIds = std::vector<std::string>;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
-using testing::Not;
+using testing::Optional;
 
 /// The service `db` and the nodes a to c. Changes go through the steps that the writer's table takes.
 class DataRecord : public testing::Test {
@@ -87,7 +88,7 @@ TEST_F(DataRecord, only_a_node_with_a_copy_can_add_its_data) {
   deploy({"a"});
   EXPECT_EQ(data_news(db(), node('a').row, {.has_files = false}), std::nullopt);
   EXPECT_EQ(data_news(db(), node('a').row, {.has_files = true}), DataNews::found);
-  EXPECT_FALSE(tell('b', DataNews::found));
+  EXPECT_EQ(data_news(db(), node('b').row, {.has_files = true}), std::nullopt);
   EXPECT_FALSE(tell('a', DataNews::lost));
   EXPECT_TRUE(tell('a', DataNews::found));
   EXPECT_THAT(db().data_nodes, ElementsAre("a"));
@@ -223,22 +224,73 @@ TEST_F(DataRecord, a_plan_believes_a_live_machine_and_otherwise_the_table) {
   node('a').reports["db"].has_data = false;
   EXPECT_THAT(warnings(forgetting), IsEmpty());
   node('a').is_off = true;
-  EXPECT_THAT(warnings(forgetting), ElementsAre(HasSubstr("stateful = true")));
-  db().stateful_packages = {db().package};
-  EXPECT_THAT(warnings(forgetting), ElementsAre(Not(HasSubstr("stateful"))));
+  EXPECT_THAT(warnings(forgetting), ElementsAre(HasSubstr("stays behind on a,")));
+  EXPECT_THAT(warnings({.stopped = {"a"}, .service = "db"}), IsEmpty());
+  db().stateless_packages = {db().package};
+  EXPECT_THAT(warnings(forgetting), IsEmpty());
 }
 
-TEST_F(DataRecord, a_copy_that_only_stops_keeps_its_data) {
-  deploy({"a"});
+TEST_F(DataRecord, a_plan_that_adds_an_empty_copy_or_drops_one_with_data_is_a_risk_unless_it_is_stateless) {
+  deploy({"b"});
+  const auto risk = [&](const DataIds& ids) {
+    return empty_copy_risk(db(), plan(ids), fleet_).transform([](const Risk& found) { return found.text; });
+  };
+  EXPECT_EQ(risk({"a"}), std::nullopt);
+  tell('b', DataNews::found);
+  EXPECT_EQ(risk({"b"}), std::nullopt);
+  EXPECT_THAT(risk({"a"}), Optional(HasSubstr("on b would stay behind, while a would serve")));
+  EXPECT_THAT(risk({"a", "b"}), Optional(HasSubstr("would start on a without the data that it has on b")));
+  deploy({"a", "b"});
   tell('a', DataNews::found);
-  EXPECT_THAT(warnings({.drained = {"a"}}), IsEmpty());
-  deploy({"a"}, WantedCopies{1});
-  EXPECT_THAT(warnings({.drained = {"a"}}), IsEmpty()) << "no other machine matches";
-  deploy({"a", "b"}, WantedCopies{1});
-  EXPECT_THAT(warnings({.drained = {"a"}}), ElementsAre(HasSubstr("stays behind on a,")));
-  EXPECT_THAT(warnings({.stopped = {"a"}, .service = "db"}), IsEmpty());
-  db().stateful_packages = {db().package};
-  EXPECT_THAT(warnings({.drained = {"a"}}), IsEmpty());
+  EXPECT_THAT(risk({"a"}), Optional(HasSubstr("would continue without the data that it has on b")));
+  db().stateless_packages = {db().package};
+  EXPECT_EQ(risk({"c"}), std::nullopt);
+}
+
+TEST_F(DataRecord, a_first_stateful_deployment_is_a_risk_while_a_machine_cannot_be_asked) {
+  db() = undeployed_row("db");
+  DeploymentRequest request{.service = "db", .package = std::string(64, '1')};
+  request.select = selector_of_ids({"a"});
+  request.is_stateful = true;
+  for (FleetNode& each : fleet_) each.row.metadata.protocol_level = stateful_level;
+  const auto has_risk = [&] {
+    return empty_copy_risk(db(), plan_deployment(nullptr, request, fleet_, author()).value(), fleet_)
+        .has_value();
+  };
+  EXPECT_FALSE(has_risk());
+  node('b').is_off = node('b').row.in_inventory = true;
+  node('b').row.status = "dead";
+  EXPECT_TRUE(has_risk());
+  request.is_stateful = false;
+  EXPECT_FALSE(has_risk());
+}
+
+TEST_F(DataRecord, separate_files_are_a_problem_unless_they_are_declared_or_inherited) {
+  const auto codes = [&] {
+    NodeRows rows;
+    for (const FleetNode& each : fleet_) rows.push_back(each.row);
+    std::vector<ProblemCode> all;
+    for (const FeatureProblem& problem : data_problems(db(), rows))
+      for (const ProblemCode code :
+           {ProblemCode::data_split, ProblemCode::data_pinned, ProblemCode::data_lost})
+        if (problem.id.is(code)) all.push_back(code);
+    EXPECT_TRUE(all.empty() || may_have_data_problem(db()));
+    return all;
+  };
+  deploy({"a", "b"}, WantedCopies{2});
+  tell('a', DataNews::found);
+  EXPECT_THAT(codes(), IsEmpty());
+  tell('b', DataNews::found);
+  EXPECT_THAT(codes(), ElementsAre(ProblemCode::data_split));
+  for (auto* const stated : {&db().stateful_packages, &db().stateless_packages}) {
+    *stated = {db().package};
+    EXPECT_THAT(codes(), IsEmpty());
+    stated->clear();
+  }
+  db().is_renewed = false;
+  EXPECT_THAT(codes(), ElementsAre(ProblemCode::data_pinned));
+  tell('a', DataNews::lost);
+  EXPECT_THAT(codes(), ElementsAre(ProblemCode::data_lost, ProblemCode::data_split));
 }
 
 TEST_F(DataRecord, a_restored_table_takes_over_what_a_replica_knows) {

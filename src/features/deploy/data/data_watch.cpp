@@ -1,6 +1,7 @@
 #include "deploy/data/data_watch.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "framework/service_registry.hpp"
@@ -122,6 +123,24 @@ void DataWatch::look(const std::string& service, Folder& folder) {
   });
 }
 
+/// The mark nodes/PORT/emptied/SERVICE tells the next node that an empty folder is no loss:
+///
+///  1. A service deletes its last file. The table keeps its entry for `until_emptied`.
+///  2. The machine reboots within that time, and the copy starts with an empty folder.
+///  3. A new disk would lack the mark too. So the copy has lost nothing if the mark is there.
+void DataWatch::note_emptying(const std::string& service, Folder& folder, bool has_files) {
+  const std::filesystem::path mark = node_.state.path() / node_.home / "emptied" / service;
+  std::error_code error;
+  if (has_files) {
+    std::filesystem::remove(mark, error);
+  } else if (folder.changed_at == Instant{}) {
+    folder.had_files = folder.had_files || (!folder.is_stateful && std::filesystem::exists(mark, error));
+  } else if (folder.has_files == true && !folder.is_stateful && is_running(service)) {
+    std::filesystem::create_directories(mark, error);
+  }
+  if (error) node_.log.warn("Deploy", "{}: {}", mark.string(), error.message());
+}
+
 void DataWatch::take(const std::string& service, Folder& folder,
                      const Result<ServiceLoader::DataLook>& found) {
   folder.is_looking = false;
@@ -132,7 +151,8 @@ void DataWatch::take(const std::string& service, Folder& folder,
     if (folder.has_files == false) folder.has_files.reset();
     return;
   }
-  if (folder.changed_at == Instant{}) folder.began_empty = !found->has_files;
+  if (folder.has_files != found->has_files) note_emptying(service, folder, found->has_files);
+  if (folder.changed_at == Instant{}) folder.began_empty = !found->has_files && !folder.had_files;
   // Someone has put the data back before the copy has started.
   if (const ServiceSlot* const slot = node_.services.find_folder(service);
       found->has_files && folder.started_at == Instant{} &&

@@ -51,6 +51,7 @@ class DataWatch {
   void begin_search(std::string_view service);
   void note_name(const std::string& service, Folder& folder) const;
   void look(const std::string& service, Folder& folder);
+  void note_emptying(const std::string& service, Folder& folder, bool has_files);
   void take(const std::string& service, Folder& folder, const Result<ServiceLoader::DataLook>& found);
 
   DeployContext& node_;

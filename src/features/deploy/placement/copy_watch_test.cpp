@@ -122,6 +122,49 @@ TEST_F(KeptCopies, a_dead_node_is_replaced_unless_it_returns_and_a_new_leader_co
   EXPECT_EQ(after(60), "-11-");
 }
 
+TEST_F(KeptCopies, a_copy_with_files_stays_whatever_happens_while_its_sibling_without_files_moves) {
+  start(2);
+  node('a').reports["web"].has_data = true;
+  power('a', false);
+  power('b', false);
+  EXPECT_EQ(after(600), "xx1-");
+  power('a', true);
+  node('a').drain = DrainStage::idle;
+  node('a').row.labels = {};
+  broken_ = "a";
+  EXPECT_EQ(after(600), "1x1-");
+  node('a').reports["web"].has_data = false;
+  EXPECT_EQ(after(60), "-x11");
+}
+
+TEST_F(KeptCopies, a_stateless_copy_leaves_its_files) {
+  start(1, "stateful=false");
+  node('a').reports["web"].has_data = true;
+  power('a', false);
+  EXPECT_EQ(after(32), "x1--");
+}
+
+TEST_F(KeptCopies, a_move_ends_when_the_copy_writes_its_first_file) {
+  start(1);
+  slow_ = "b";
+  node('a').drain = DrainStage::leaving;
+  ASSERT_EQ(after(5), "11--");
+  node('a').reports["web"].has_data = node('b').reports["web"].has_data = true;
+  slow_ = "";
+  EXPECT_EQ(after(60), "1---");
+}
+
+TEST_F(KeptCopies, no_new_machine_takes_over_while_all_data_is_away) {
+  for (const char id : {'b', 'c', 'd'}) node(id).row.labels = {};
+  start("all");
+  node('a').reports["web"].has_data = true;
+  power('a', false);
+  node('b').row.labels = node('a').row.labels;
+  EXPECT_EQ(after(60), "x---");
+  power('a', true);
+  EXPECT_EQ(after(10), "11--");
+}
+
 TEST_F(KeptCopies, a_node_that_only_gossips_loses_its_copy_and_gets_none) {
   start(1);
   node('a').is_silent = node('b').is_silent = true;
