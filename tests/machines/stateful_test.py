@@ -58,7 +58,7 @@ class StatefulRedis(MachinesTest):
         self.home.run(f"test -d {folder} -a ! -e {folder}/shared")
 
     def drain(self, _):
-        gap = "cache: no ready copy remains without web-1; it is stateful"
+        gap = "cache: no ready copy remains without web-1; it stays with its data"
         refused = self.ctl.run("p2p_admin drain web-1 --yes", code=None)
         self.assertNotEqual(refused.code, 0)
         self.assertIn(gap, refused.err)
@@ -72,7 +72,7 @@ class StatefulRedis(MachinesTest):
         self.assertNotEqual(self.ctl.run("p2p_admin reboot --node web-1 --yes", code=None).code, 0)
         self.assertEqual(self.home.boot_id(), before)
         ran = self.ctl.run("p2p_admin reboot --node web-1 --accept outage:cache --yes", seconds=300)
-        self.assertIn("cache: no ready copy remains without web-1; it is stateful", ran.out + ran.err)
+        self.assertIn("cache: no ready copy remains without web-1; it stays with its data", ran.out + ran.err)
         self.assertNotEqual(self.home.boot_id(), before)
         self.assert_runs_only_at_home()
 

@@ -229,7 +229,7 @@ class Stateful(AdviceCase):
         self.assertIn("its data on web1 would stay behind", self.ship("fixed", 2, "--node", "web2", code=1))
         self.ctl.run("label", "--node", "web2", "db=yes", "--yes")
         ran = self.ctl.ran("label", "--node", "web1", "db=no", "--yes")
-        self.assertIn("fixed: is stateful, so it stays with its data on web1", ran.stderr)
+        self.assertIn("fixed: stays with its data on web1", ran.stderr)
         self.ship("fixed", 2, "--label", "db=yes")
         self.assert_answers("fixed", 2, self.web1)
         self.assertFalse((self.web2.home / "services/fixed").exists())

@@ -176,8 +176,9 @@ TEST_F(DataRecord, fewer_copies_are_named_in_the_plan_but_start_nothing_without_
   EXPECT_EQ(removed_data_warning(&db(), plan({"b"}), fleet_), std::nullopt);
   EXPECT_THAT(removed_data_warning(&db(), plan({"a"}), fleet_).value(), HasSubstr("stays behind on b,"));
   deploy({"a"});
-  deploy({"a", "c"});
   EXPECT_THAT(missed().left_on, IsEmpty());
+  deploy({"a", "c"});
+  EXPECT_THAT(missed().left_on, ElementsAre("b"));
 }
 
 TEST_F(DataRecord, a_deployment_elsewhere_leaves_data_behind_unless_it_is_rolled_back) {
@@ -238,7 +239,7 @@ TEST_F(DataRecord, a_plan_that_adds_an_empty_copy_or_drops_one_with_data_is_a_ri
   EXPECT_EQ(risk({"a"}), std::nullopt);
   tell('b', DataNews::found);
   EXPECT_EQ(risk({"b"}), std::nullopt);
-  EXPECT_THAT(risk({"a"}), Optional(HasSubstr("on b would stay behind, while a would serve")));
+  EXPECT_THAT(risk({"a"}), Optional(HasSubstr("on b would stay behind while a would serve")));
   EXPECT_THAT(risk({"a", "b"}), Optional(HasSubstr("would start on a without the data that it has on b")));
   deploy({"a", "b"});
   tell('a', DataNews::found);
@@ -323,6 +324,7 @@ TEST_F(DataRecord, every_start_without_data_is_reported_and_nothing_else) {
         if (action == 1) {
           place({std::min(id, holder), std::max(id, holder)});
           place({id});
+          db().copies->among = selector_of_ids({id});
           finish();
         } else {
           deploy({id}, WantedCopies{1});

@@ -52,7 +52,7 @@ Result<NodesInPlan> choose_holders(const Deployment& current, Deployment& next, 
     if (const FleetNode* const node = find_node(fleet, id)) chosen.push_back(node);  // or it is forgotten
   if (chosen.empty())
     return fail(
-        Error(Errc::conflict, fmt::format("{} has its data on {}, which is forgotten; nothing was changed",
+        Error(Errc::conflict, fmt::format("{}: its data is on {}, which is forgotten; nothing was changed",
                                           next.service, fmt::join(ids, ", ")))
             .with("hint", "p2p_admin status says how to start it on another machine"));
   next.select = selector_of_ids(std::move(ids));

@@ -101,7 +101,7 @@ DataSpread data_spread(const Deployment& current, const Deployment& next, const 
 }
 
 std::string replaced_data_text(const std::string& service, const DataSpread& spread) {
-  return fmt::format("the data of {} on {} would stay behind, while {} would serve without it", service,
+  return fmt::format("{}: its data on {} would stay behind while {} would serve without it", service,
                      names_text(spread.left), names_text(spread.empty));
 }
 

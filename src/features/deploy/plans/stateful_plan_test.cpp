@@ -179,7 +179,8 @@ TEST_F(StatefulPlans, a_first_rollout_that_fails_leaves_inherited_copies_as_they
                                   .copies = WantedCopies{2}};
   Deployment next = plan_deployment(nullptr, request, fleet_, author_).value();
   EXPECT_THAT(deployment_risks(nullptr, request, next, fleet_),
-              testing::ElementsAre(testing::Field(&Risk::kind, Risk::Kind::removal)));
+              testing::ElementsAre(testing::Field(&Risk::kind, Risk::Kind::data),
+                                   testing::Field(&Risk::kind, Risk::Kind::removal)));
   EXPECT_EQ(fleet_[2].wanted(next).kind, Wanted::Kind::as_it_is);
   next.rollout.step = next.rollout.steps;
   roll_back(next, "it has failed");
@@ -269,7 +270,8 @@ TEST_F(StatefulPlans, a_version_without_the_setting_is_refused_while_a_copy_wait
 TEST_F(StatefulPlans, a_move_warns_of_the_files_of_a_copy_that_was_dropped) {
   const auto warns = testing::Contains(HasSubstr("starts with those outdated files"));
   ASSERT_EQ(deploy(prod(2)), "ab");
-  ASSERT_EQ(deploy(prod(1)), "a");
+  EXPECT_THAT(deploy(prod(1)), HasSubstr("would continue without the data that it has on b"));
+  ASSERT_EQ(deploy(accepting(prod(1))), "a");
   EXPECT_THAT(plan_move(*db_, "a", "b", fleet_).value().warnings, warns);
   EXPECT_THAT(plan_move(*db_, "a", "c", fleet_).value().warnings, testing::Not(warns));
 }
