@@ -15,9 +15,7 @@
 namespace p2p {
 namespace {
 
-/// As for an update that stops first. The files of the running version take the place of those of the next start.
-constexpr std::uint64_t room_to_start = std::uint64_t{16} << 20;
-/// A large package is unpacked only if it leaves 64 MiB.
+/// A large package is unpacked only if it leaves 64 MiB. The files of the running version take the place of those of the next start.
 constexpr std::uint64_t room_to_start_large_package = room_to_start + (std::uint64_t{64} << 20);
 
 bool is_large_package(const std::filesystem::path& folder) {

@@ -15,6 +15,7 @@
 
 #include <fmt/format.h>
 
+#include "base/files/free_room.hpp"
 #include "base/files/transient_error.hpp"
 #include "framework/poll_until.hpp"
 #include "framework/service_registry.hpp"
@@ -57,8 +58,7 @@ std::string service_name_problem(const ServiceSlot& at, const std::string& name,
 
 /// On a full disk, neither the new version nor the stopped one could start.
 std::optional<FailureReason> lack_of_room_to_start(const Result<std::string>& data_dir) {
-  constexpr std::uint64_t needed = 16 * 1024 * 1024;
-  const std::string trouble = data_dir ? disk_error(*data_dir, needed) : data_dir.error().message();
+  const std::string trouble = data_dir ? disk_error(*data_dir, room_to_start) : data_dir.error().message();
   if (trouble.empty()) return std::nullopt;
   return FailureReason{"load", "it was not stopped, because it might not start again: " + trouble, {}, 0, 0,
                        {}};

@@ -13,6 +13,9 @@ namespace p2p {
 /// A file system in memory, which every account and every unit of the package may write to.
 inline constexpr const char* memory_folder = "/dev/shm";
 
+/// The bytes that a copy needs on a disk in order to start. With less, a running copy is not stopped for an update, a backup or a restore.
+inline constexpr std::uint64_t room_to_start = std::uint64_t{16} << 20;
+
 /// The bytes that an ordinary user can still write on the disk of `folder`. It is 0 if the disk has almost no inodes left, and
 /// unlimited if it does not report its size or the folder does not exist.
 [[nodiscard]] inline std::uint64_t free_room(const std::string& folder) {

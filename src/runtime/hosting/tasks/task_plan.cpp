@@ -90,9 +90,8 @@ HostingResult<void> plan_task_packages(const TaskSource& source, TaskPlan& plan)
   if (auto checked = check_pip_variables(inputs, source.service, source.accounts); !checked) return checked;
   plan.environment = account_environment_for(requirements, inputs, python, source.search_path, source.files);
   // Only its unit sees whether it is ready. On a full disk, even that look would fail, and the task makes do with what is there.
-  constexpr std::uint64_t room_for_pip = std::uint64_t{16} << 20;
   const bool is_disk_full =
-      std::min(free_room(source.accounts.folder), free_room(launcher::cache_root)) < room_for_pip;
+      std::min(free_room(source.accounts.folder), free_room(launcher::cache_root)) < room_to_start;
   plan.needs_pip = plan.environment && !(source.is_installed && is_disk_full);
   return {};
 }
