@@ -5,12 +5,13 @@ import os
 import re
 import shutil
 import signal
+import tarfile
 import unittest
 import warnings
 from unittest import mock
 
 import p2p_client as p2p
-from backup_kit import BackupCase, archive
+from backup_kit import SETTINGS, BackupCase, archive
 from testbed.network.machines import done, network_of
 from testbed.wire import until
 
@@ -72,12 +73,23 @@ class BackupMistakes(BackupCase):
         self.works("restore", "db", "db.tar", "--accept", "data")
         self.assertEqual((self.data / "rows").stat().st_mtime, -315_000_000)
 
-    def test_a_backup_of_an_empty_folder_does_not_stop_the_copy(self):
+    def test_a_backup_is_refused_if_the_folder_is_still_empty_when_the_copy_has_stopped(self):
         self.restore(archive(("rows", b"new\n")))
-        before = self.log()
+        self.file.write_bytes(b"earlier")
         (self.data / "rows").unlink()
-        self.assertIn("is empty; `p2p_admin deploy ls db`", self.works("backup", "db", "db.tar", code=5))
-        self.assertEqual(self.log(), before)
+        for options in ("--live",), ():
+            self.assertIn("is empty; `p2p_admin deploy ls db`", self.works("backup", "db", "db.tar", *options, code=5))
+        self.assertEqual(self.file.read_bytes(), b"earlier")
+        until(lambda: self.log()[-2:] == ["stop", "start first"], self.log, 30)
+
+    def test_a_backup_has_the_file_that_the_copy_writes_only_as_it_stops(self):
+        (folder := self.ctl.home / "memory").mkdir()
+        (folder / "service.toml").write_text(SETTINGS)
+        (folder / "db.sh").write_text("""trap 'echo saved >"$DATA_DIR/dump"; exit' TERM; while :; do sleep 0.05; done""")
+        self.ctl.run("deploy", "memory", "--node", "db2", "--healthy-for", "0s")
+        self.works("backup", "memory", "memory.tar")
+        with tarfile.open(self.ctl.home / "memory.tar") as tar:
+            self.assertEqual(tar.extractfile("dump").read(), b"saved\n")
 
     def test_a_backup_can_be_repeated_just_after_ctrl_c(self):
         with self.stalled_backup() as client:
