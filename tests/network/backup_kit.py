@@ -21,6 +21,16 @@ trap '[ -e stubborn ] || { echo stop >>../db.log; exit; }' TERM
 while :; do [ ! -e busy ] || echo more >>large; sleep 0.05; done
 """
 SETTINGS = 'stateful = true\n[timeouts]\nstop = "2s"\n[program]\nrun = ["sh", "db.sh"]\n'
+# Its name differs from that of its folder.
+LEDGER = """from service_framework import BaseService, service_method
+
+class Run(BaseService):
+    SERVICE_NAME = "accounts"
+
+    @service_method(public=True)
+    async def write(self, text: str) -> None:
+        (self.data_dir / "rows").write_text(text)
+"""
 LARGE = random.Random(1).randbytes(40_000_000)  # more than the buffers on the way can hold
 
 

@@ -12,9 +12,10 @@ import subprocess
 import tarfile
 import unittest
 import warnings
+from pathlib import Path
 
 import p2p_client as p2p
-from backup_kit import LARGE, SCRIPT, SETTINGS, BackupCase, archive
+from backup_kit import LARGE, LEDGER, SCRIPT, SETTINGS, BackupCase, archive
 from testbed.network.machines import network_of
 from testbed.wire import until
 
@@ -25,11 +26,19 @@ class BackupTrust(BackupCase):
         (folder / "service.toml").write_text(settings)
         (folder / "db.sh").write_text(SCRIPT.replace("db.log", "other.log"))
         self.ctl.run("deploy", name, "--node", "db2", "--healthy-for", "0s")
+        self.await_known_data(name)
 
+    def await_known_data(self, name: str) -> None:
         def is_remembered() -> bool:
             table = json.loads(json.loads((self.ctl.state / "deployments.json").read_text())["table"])
             return any(row["service"] == name and row.get("data_nodes") for row in table["deployments"])
         until(is_remembered, self.ctl.text, 60)
+
+    def lose(self, data: Path) -> None:
+        self.db2.stop(signal.SIGTERM)
+        shutil.rmtree(data)
+        self.db2.start("worker", ready=False)
+        until(lambda: "data_lost" in self.ctl.ran("status").stdout, self.db2.text, 90)
 
     def client(self) -> p2p.Cluster:
         self.enterContext(warnings.catch_warnings())
@@ -105,10 +114,7 @@ class BackupTrust(BackupCase):
         (data / "rows").write_text("precious\n")
         self.works("backup", "cache", "db.tar", "--live")
         good = self.file.read_bytes()
-        self.db2.stop(signal.SIGTERM)
-        shutil.rmtree(data)
-        self.db2.start("worker", ready=False)
-        until(lambda: "data_lost" in self.ctl.ran("status").stdout, self.db2.text, 90)
+        self.lose(data)
 
         for words in (("db.tar", "--yes"), ("db.tar", "--live"), ("db.tar", "--dry-run"), ("-",), ("/dev/null",)):
             ran = self.ctl.ran("service", "backup", "cache", *words)
@@ -128,6 +134,20 @@ class BackupTrust(BackupCase):
         self.works("backup", "cache", "new.tar", "--live")
         with tarfile.open(self.ctl.home / "new.tar") as tar:
             self.assertEqual(tar.extractfile("rows").read(), b"precious\n")
+
+    def test_a_refusal_by_the_machine_of_the_copy_reaches_the_client_with_its_risks(self) -> None:
+        (folder := self.ctl.home / "ledger").mkdir()
+        (folder / "main.py").write_text(LEDGER)
+        self.ctl.run("deploy", "ledger", "--node", "db2", "--healthy-for", "0s")
+        until(lambda: self.ctl.run("call", "accounts.write", "text=good") is not None, self.ctl.text, 30)
+        self.works("backup", "ledger", "ledger.tar", "--live")
+        self.await_known_data("ledger")
+        self.lose(self.db2.state / "nodes/8001/data/accounts")
+        # Only db2 knows which folder has the service of this name.
+        with network_of(self.ctl), self.client() as client, self.assertRaises(p2p.RiskNotAccepted) as refused:
+            client.open_channel("db2", "backup", {"service": "accounts"})
+        self.assertEqual(list(refused.exception.accept), ["data:ledger"])
+        self.works("accept-loss", "ledger", "--node", "db2")
 
 
 if __name__ == "__main__":

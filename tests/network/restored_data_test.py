@@ -3,18 +3,9 @@
 import unittest
 from pathlib import Path
 
-from backup_kit import BackupCase
+from backup_kit import LEDGER, BackupCase
 from testbed.wire import until
 
-LEDGER = """from service_framework import BaseService, service_method
-
-class Run(BaseService):
-    SERVICE_NAME = "accounts"
-
-    @service_method(public=True)
-    async def write(self, text: str) -> None:
-        (self.data_dir / "rows").write_text(text)
-"""
 # It logs the schema with which it starts, and migrates its data when it is asked for /migrate.
 SERVER = """import http.server, os, pathlib
 schema = pathlib.Path(os.environ["DATA_DIR"], "schema")

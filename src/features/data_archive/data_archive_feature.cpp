@@ -86,7 +86,7 @@ class DataArchiveFeature final : public Feature {
         {request.node});
   }
 
-  /// The risks are judged here too, because a relayed refusal loses their list, and release 1.5.0 knows none.
+  /// The risks are judged here too, because the other node's table may lag, and release 1.5.0 knows none.
   [[nodiscard]] Result<void> prepare(bool is_restore, ChannelRequest& request) const {
     const Result<TransferRequest> asked = read_transfer_request(request, is_restore);
     if (!asked) return fail(asked.error());

@@ -1,12 +1,14 @@
 #include "cluster/peer_http_client.hpp"
 
 #include <algorithm>
+#include <optional>
 
 #include <fmt/format.h>
 
 #include "base/json/json.hpp"
 #include "model/absent_machines.hpp"
 #include "model/error_table.hpp"
+#include "model/risk.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "net/http_client/server_clock.hpp"
 
@@ -52,6 +54,18 @@ Error response_error(const std::string& node, const HttpFetchResponse& response)
     return {code.value_or(Errc::unavailable),
             fmt::format("{} responded with status {}", node, response.status)};
   return {*code, node + ": " + text, hint.empty() ? Value() : Value{{"hint", hint}}};
+}
+
+/// None unless the node has refused risks. A client needs their list in order to ask its user.
+std::optional<Error> refusal_of_risks(const HttpFetchResponse& response) {
+  if (response.status != 409) return std::nullopt;
+  const Result<Value> document = json::parse(response.body, problem_limits);
+  if (!document || !document->is_object()) return std::nullopt;
+  Risks risks = refused_risks(Error(Errc::conflict, "", *document));
+  for (Risk& risk : risks)
+    if (single_line(Value(risk.text)).empty()) risk.text = "the request has the risk " + risk.name();
+  const Result<void> refused = Acceptance().check(risks);
+  return refused ? std::nullopt : std::optional(refused.error());
 }
 
 /// With the remedy, which may be to send the request to another node.
@@ -104,6 +118,8 @@ void PeerHttpClient::connect(PeerHttpRequest request, ConnectCallback done) {
     // A user's channel is refused for reasons that the user must see.
     if (is_for_user && response && (response->status == 403 || response->status == 404))
       return done(fail(response_error(node, *response)));
+    if (const auto risks = is_for_user && response ? refusal_of_risks(*response) : std::nullopt)
+      return done(fail(risks->code(), node + ": " + risks->message(), risks->detail()));
     if (!response || response->status != 101) {
       const bool not_upgraded =
           response && response->status == 200;  // the request was not understood as an upgrade
