@@ -1,5 +1,6 @@
 """Restored data reaches the folder that the service reads, and gets its release command before the copy serves it."""
 
+import shutil
 import unittest
 from pathlib import Path
 
@@ -132,6 +133,28 @@ class RestoredData(BackupCase):
         self.assertFalse(self.data.with_name("ledger").exists())
         self.works("restore", "ledger", "ledger.tar", "--node", "db2")
         self.assertEqual((self.db2.state / "nodes/8001/data/accounts/rows").read_text(), "good")
+
+    def test_a_service_does_not_start_unless_its_name_is_saved_which_then_stays_as_long_as_its_data(self) -> None:
+        (folder := self.ctl.home / "journal").mkdir()
+        (folder / "main.py").write_text(LEDGER.replace("accounts", "entries"))
+        (name := self.data.parents[1] / "names/journal").mkdir()  # no file can take its place
+        deploy = ("deploy", "journal", "--node", "db1", "--healthy-for", "0s", "--yes")
+        refused = self.ctl.ran(*deploy)
+        self.assertIn("its name cannot be saved", refused.stdout + refused.stderr)
+        self.assertNotEqual(self.ctl.ran("call", "entries.write", "text=early").returncode, 0)
+        name.rmdir()
+        self.ctl.run(*deploy)
+        until(lambda: self.ctl.run("call", "entries.write", "text=good") is not None, self.ctl.text, 30)
+        self.ctl.run("deploy", "rm", "journal", "--yes")
+
+        shutil.copy2(name, unused := name.with_name("gone"))
+        unused.write_text("nothing\n")
+        self.restart_node()
+        until(lambda: not unused.exists(), self.db1.text, 30)
+        self.assertEqual(name.read_text(), "entries\n")
+        self.restart_node(lambda: shutil.rmtree(self.data.with_name("entries")))
+        until(lambda: not name.exists(), self.db1.text, 30)
+        self.assertTrue(name.with_name("db").exists())
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@
 #include "base/threads/pool_job.hpp"
 #include "hosting/environments/environment_cleaner.hpp"
 #include "hosting/folder/folder_check.hpp"
+#include "hosting/tasks/remembered_name.hpp"
 #include "hosting/templates/new_service.hpp"
 
 namespace p2p {
@@ -332,6 +333,9 @@ void ServicesFolder::remove_unused_builds() {
   const Instant now = loop_.clock().now();
   if (removed_unused_at_ != Instant{} && now - removed_unused_at_ < std::chrono::hours(24)) return;
   removed_unused_at_ = now;
+  // Not on the pool, where it could delete the name of a service that is loaded meanwhile.
+  forget_unused_names(settings_.accounts, settings_.services_dir,
+                      [this](const std::string& folder) { return registry_.find_folder(folder) != nullptr; });
   const auto forget = [store = store_] {
     store.remove_unused(std::filesystem::file_time_type::clock::now());
     return true;

@@ -484,12 +484,20 @@ void ServicesFolder::register_service(Folder& at, ExaminationResult& result,
     instance->unload();
     return on_failure(at, std::move(entered.error()));
   }
-  note_loaded(at, result);
   // A running version keeps its name.
   if (const ServiceSlot* const slot = registry_.find_folder(at.name);
       slot == nullptr || slot->running == nullptr)
-    if (auto saved = remember_name(settings_.accounts, at.name, instance->name()); !saved)
-      log_.warn("Hosting", "{}: its name cannot be saved: {}", at.name, saved.error().message());
+    if (auto saved = remember_name(settings_.accounts, at.name, instance->name()); !saved) {
+      instance->unload();
+      return on_failure(at, {"load",
+                             "its name cannot be saved, so a restore could miss its data folder: " +
+                                 saved.error().message(),
+                             {},
+                             0,
+                             0,
+                             {}});
+    }
+  note_loaded(at, result);
   registry_.offer(at.name, std::move(instance), std::move(result.settings));
   registry_.folder_reports().report_program(at.name, std::move(result.program));
   on_work_done(at);
