@@ -82,6 +82,19 @@ class RestoredData(BackupCase):
         self.works("restart", "blog", "--node", "db1", "--yes")
         self.await_events(data, "run", "run", "start 2")
 
+    def test_after_the_list_of_restores_was_unreadable_only_a_restart_starts_a_copy_with_a_command(self) -> None:
+        data = self.migrated("news", IN_FILES)
+        data.with_suffix(".fail").touch()
+        self.works("restore", "news", "news.tar", code=3)
+        data.with_suffix(".fail").unlink()
+        for damage in "\0" * 100, "x" * 17_000_000, None:
+            self.restart_node(lambda text=damage: text and (self.data.parents[1] / "restored").write_text(text))
+            until(lambda: "service restart news --node db1" in self.ctl.ran("status").stdout, lambda: self.ctl.ran("status"), 60)
+            self.works("backup", "db", "db.tar")  # it has no command
+            self.assertEqual(self.events(data), ["run"])
+        self.works("restart", "news", "--node", "db1", "--yes")
+        self.await_events(data, "run", "run", "start 2")
+
     def test_a_command_outlasts_its_node_and_the_copy_still_waits_for_it(self) -> None:
         data = self.migrated("wiki", IN_FILES)
         data.with_suffix(".pause").touch()

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <sstream>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include "base/text/trimmed.hpp"
 #include "base/threads/pool_job.hpp"
 #include "deploy/releases/release_output.hpp"
+#include "hosting/accounts/account_record.hpp"
 #include "hosting/service_actions.hpp"
 #include "hosting/service_loader.hpp"
 #include "hosting/settings/service_toml.hpp"
@@ -19,7 +21,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 3> restored_stage_names{"due", "started", "failed"};
+constexpr std::array<std::string_view, 4> restored_stage_names{"due", "started", "failed", "unknown"};
 constexpr std::chrono::seconds pause_after_unstarted_release{5};
 
 /// Its `release` is empty if the service has no such command, or is no program.
@@ -28,6 +30,20 @@ Result<ProgramSettings> installed_program(const std::string& services, const std
   const auto settings = read_service_toml(folder, read_text(path, service_toml_limit + 1));
   if (!settings) return fail(Errc::invalid_params, settings.error().text());
   return settings->process.program.value_or(ProgramSettings());
+}
+
+/// It has other services too, and all that have their own account, since the node cannot read their folders.
+std::vector<std::string> programs_with_data(const std::filesystem::path& home) {
+  std::vector<std::string> folders;
+  for (const std::string_view place : {std::string_view("data"), AccountRecord::folder_name}) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator each(home / place, error), end; !error && each != end;
+         each.increment(error))
+      if (std::string name = each->path().filename();
+          is_service_name(name) && (place != "data" || has_data(each->path())))
+        folders.push_back(std::move(name));
+  }
+  return folders;
 }
 
 }  // namespace
@@ -45,7 +61,7 @@ RestoredReleases::RestoredReleases(DeployContext& node, const DeploymentStore& t
     if (first) first(folder);
     if (alive.expired()) return;
     if (const auto found = services_.find(folder);
-        found != services_.end() && found->second.record.stage == Stage::failed)
+        found != services_.end() && found->second.record.awaits_person())
       found->second.record = {};
   };
 }
@@ -55,19 +71,41 @@ RestoredReleases::RestoredReleases(DeployContext& node, const DeploymentStore& t
 /// Each line has a folder, a stage and the record's text.
 void RestoredReleases::load() {
   const Result<Secret> text = node_.state.read(file());
-  if (!text && text.error().code() != Errc::not_found)
-    node_.log.error("Deploy", "restored data may start without its release command: {}",
-                    text.error().message());
-  if (!text) return;
+  if (!text) {
+    if (text.error().code() != Errc::not_found) distrust_all_data(first_line(text.error().message()));
+    return;
+  }
+  bool is_damaged = false;
   std::istringstream lines{std::string(text->reveal())};
-  for (std::string folder, stage, rest; lines >> folder >> stage && std::getline(lines, rest);) {
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string folder, stage, rest;
+    std::getline(words >> folder >> stage, rest);
     const auto* const name = std::ranges::find(restored_stage_names, stage);
-    if (!is_service_name(folder) || name == restored_stage_names.end()) continue;
+    if (!is_service_name(folder) || name == restored_stage_names.end()) {
+      is_damaged = true;
+      continue;
+    }
     Service& service = services_[folder];
     service.record = {static_cast<Stage>(name - restored_stage_names.begin()),
                       std::string(trimmed(rest, " "))};
     service.is_wanted = service.record.stage == Stage::started;
   }
+  if (is_damaged) distrust_all_data((node_.state.path() / file()).native() + " is damaged");
+}
+
+/// The next `save` replaces the file, and these records with it. Those of services without a release command end at their start.
+void RestoredReleases::distrust_all_data(const std::string& why) {
+  node_.log.error("Deploy", "it is not known which restored data awaits its release command: {}", why);
+  for (const std::string& folder : programs_with_data(node_.state.path() / node_.home))
+    if (const auto [found, is_new] = services_.try_emplace(folder); is_new)
+      found->second.record = {
+          Stage::unknown,
+          fmt::format(
+              "its data may have been restored without its release command, because the list of restores was "
+              "unreadable ({1}); run the command and start the copy with `p2p_admin service restart {0} "
+              "--node {2}`",
+              folder, why, node_.facts.node_id)};
 }
 
 Result<void> RestoredReleases::save() const {
@@ -154,6 +192,13 @@ bool RestoredReleases::defers_start(const std::string& folder) {
 // ---------------------------------------------------------------- one run
 
 void RestoredReleases::tick() {
+  // A copy that has outlived its node was allowed to start.
+  const auto ended = std::erase_if(services_, [this](const auto& each) {
+    if (each.second.record.stage != Stage::unknown || each.second.is_reading) return false;
+    const ServiceSlot* const slot = node_.services.find_folder(each.first);
+    return slot != nullptr && slot->running != nullptr;
+  });
+  if (ended > 0) save_or_log("a running copy");
   for (auto& [folder, service] : services_) advance(folder, service);
 }
 
@@ -184,7 +229,7 @@ void RestoredReleases::on_settings(const std::string& folder, const Result<Progr
     forget(folder);
     return node_.loader.force_load(folder);
   }
-  if (service.record.stage == Stage::failed) return show_failure(folder, service.record);
+  if (service.record.awaits_person()) return show_failure(folder, service.record);
   RestoredRun::Hooks hooks{
       .record_start =
           [this, folder](const std::string& id) {

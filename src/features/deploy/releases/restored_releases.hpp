@@ -2,7 +2,8 @@
 // from starting until that has succeeded (docs/adr/0106-restored-data-is-migrated-first.md).
 //
 // The file nodes/PORT/restored lists the services that await the command. So it also runs if the copy starts much later: after
-// a power cut, or when it has moved here.
+// a power cut, or when it has moved here. If that file cannot be read, no copy with data and a release command starts until an
+// administrator restarts it.
 //
 // Threads:  the main loop; service.toml is read on the pool.
 // Lifetime: the constructor's arguments outlive it. A command continues after its destruction.
@@ -39,10 +40,17 @@ class RestoredReleases {
   void note_released(const std::string& folder);
 
  private:
-  enum class Stage { due, started, failed };
+  enum class Stage {
+    due,
+    started,
+    failed,
+    unknown  ///< the file was unreadable, so the data may or may not be restored
+  };
   struct Record {
     Stage stage = Stage::due;
     std::string text{};  ///< `started`: the id of the task; otherwise why the last run has not succeeded
+
+    [[nodiscard]] bool awaits_person() const { return stage == Stage::failed || stage == Stage::unknown; }
   };
   struct Service {
     Record record{};
@@ -56,6 +64,7 @@ class RestoredReleases {
 
   [[nodiscard]] std::string file() const { return node_.home + "/restored"; }
   void load();
+  void distrust_all_data(const std::string& why);
   [[nodiscard]] Result<void> save() const;
   void save_or_log(const std::string& folder) const;
   [[nodiscard]] bool defers_start(const std::string& folder);
