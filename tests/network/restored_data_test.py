@@ -39,13 +39,13 @@ class RestoredData(BackupCase):
     def setUp(self) -> None:
         pass
 
-    def migrated(self, name: str, script: str) -> Path:
+    def migrated(self, name: str, script: str, port: str = "") -> Path:
         """NAME.tar is from before the version with this release command. Returns the data folder."""
         type(self).port += 1
         (folder := self.ctl.home / name).mkdir()
         (folder / "server.py").write_text(SERVER)
         (folder / "migrate.sh").write_text(script)
-        settings = f'stateful = true\n[program]\nrun = ["python3", "server.py"]\nport = {self.port}\nlinger = "0s"\n'
+        settings = f'stateful = true\n[program]\nrun = ["python3", "server.py"]\nport = {port or self.port}\nlinger = "0s"\n'
         (folder / "service.toml").write_text(settings)
         self.ctl.run("deploy", name, "--node", "db1", "--healthy-for", "0s")
         self.works("backup", name, f"{name}.tar")
@@ -105,24 +105,42 @@ class RestoredData(BackupCase):
         data.with_suffix(".pause").unlink()
         self.await_events(data, "run", "start 2")
 
-    def test_a_command_that_works_through_the_port_gets_the_copy(self) -> None:
-        for name, script in ("asks", THROUGH_PORT), ("waits", f"until {THROUGH_PORT} 2>/dev/null; do sleep 1; done"):
-            with self.subTest(name):
-                data = self.migrated(name, script)
-                self.works("restore", name, f"{name}.tar")
-                self.assertEqual(self.events(data), ["start 1", "start 2"])
+    def test_a_command_that_works_through_an_automatic_port_gets_the_copy(self) -> None:
+        data = self.migrated("auto", THROUGH_PORT, '"auto"')
+        self.works("restore", "auto", "auto.tar")
+        self.assertEqual(self.events(data), ["start 1", "start 2"])
+
+    def test_a_command_that_fails_without_a_fixed_port_gets_the_copy_only_on_request(self) -> None:
+        data = self.migrated("asks", THROUGH_PORT)
+        self.assertRegex(self.works("restore", "asks", "asks.tar", code=3), "needs the running copy.*service restart asks")
+        self.assertEqual(self.events(data), [])
+        self.works("restart", "asks", "--node", "db1", "--yes")
+        self.await_events(data, "start 1", "start 2")
+
+    def test_a_command_that_writes_nothing_for_long_gets_the_copy_only_on_request(self) -> None:
+        data = self.migrated("waits", f"""[ ! -e "$DATA_DIR.pause" ] || {{ sleep 15; echo slow >>"$DATA_DIR.log"; }}
+            until {THROUGH_PORT} 2>/dev/null; do sleep 1; done""")
+        data.with_suffix(".pause").touch()
+        with self.piped("restore", "waits", "waits.tar") as client:
+            until(lambda: self.events(data), self.db1.text, 90)
+            self.assertEqual(self.events(data), ["slow"])
+            self.assertIn("if that waits for port", self.ctl.ran("status").stdout)
+            self.works("restart", "waits", "--node", "db1", "--yes")
+            self.assertIn(b"ok: restored", client.communicate(timeout=90)[0])
+        self.assertEqual(self.events(data), ["slow", "start 1", "start 2"])
 
     def test_a_copy_that_was_started_for_a_failing_command_is_never_ready_and_stops_again(self) -> None:
         data = self.migrated("cart", f"""[ -e "$DATA_DIR.fail" ] || exit 0
             {THROUGH_PORT.replace("migrate", "")} || exit 1
             echo asked >>"$DATA_DIR.log"; while [ -e "$DATA_DIR.fail" ]; do sleep 0.1; done; exit 1""")
         data.with_suffix(".fail").touch()
-        with self.piped("restore", "cart", "cart.tar") as client:
+        self.works("restore", "cart", "cart.tar", code=3)
+        with self.piped("restart", "cart", "--node", "db1", "--yes") as client:
             self.await_events(data, "start 1", "asked")
             plan = self.ctl.ran("service", "backup", "cart", "unused.tar", "--dry-run", "-o", "json").stdout
             self.assertRegex(plan, '"state": *"starting"')
             data.with_suffix(".fail").unlink()
-            self.assertIn("release command has failed", client.communicate(timeout=90)[1].decode())
+            self.assertIn(b"release command has failed", b"".join(client.communicate(timeout=90)))
         self.assertIn("Connection refused", self.ctl.run("run", "--in", "cart", "--", THROUGH_PORT, code=7))
 
     def test_a_disabled_service_keeps_its_data_folder_when_its_node_restarts(self) -> None:

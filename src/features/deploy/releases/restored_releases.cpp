@@ -21,7 +21,8 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 4> restored_stage_names{"due", "started", "failed", "unknown"};
+constexpr std::array<std::string_view, 5> restored_stage_names{"due", "started", "failed", "lacked_copy",
+                                                               "unknown"};
 constexpr std::chrono::seconds pause_after_unstarted_release{5};
 
 /// Its `release` is empty if the service has no such command, or is no program.
@@ -60,9 +61,12 @@ RestoredReleases::RestoredReleases(DeployContext& node, const DeploymentStore& t
                                    first = node.actions.on_admin_restart](const std::string& folder) {
     if (first) first(folder);
     if (alive.expired()) return;
-    if (const auto found = services_.find(folder);
-        found != services_.end() && found->second.record.awaits_person())
-      found->second.record = {};
+    const auto found = services_.find(folder);
+    if (found == services_.end()) return;
+    Service& service = found->second;
+    if (service.run) return service.run->request_copy();
+    if (!service.record.awaits_person()) return;
+    service.is_copy_allowed = std::exchange(service.record, {}).stage == Stage::lacked_copy;
   };
 }
 
@@ -135,6 +139,7 @@ Result<void> RestoredReleases::expect_restore(const std::string& folder) {
   Service& service = found->second;
   service.before_restore.emplace(is_new ? std::nullopt : std::optional(service.record));
   service.record = {};
+  service.is_copy_allowed = false;
   Result<void> saved = save();
   if (!saved) end_restore(folder, false);
   return saved;
@@ -239,6 +244,7 @@ void RestoredReleases::on_settings(const std::string& folder, const Result<Progr
       .ended = [this, folder](const RestoredRun::Outcome& outcome) { on_end(std::string(folder), outcome); }};
   service.run =
       std::make_unique<RestoredRun>(node_, folder, program.value_or(ProgramSettings()), std::move(hooks));
+  if (std::exchange(service.is_copy_allowed, false)) service.run->allow_copy();
   service.run->begin(was_started ? service.record.text : "");
 }
 
@@ -250,9 +256,19 @@ void RestoredReleases::on_end(const std::string& folder, const RestoredRun::Outc
     return node_.loader.force_load(folder);
   }
   Service& service = services_.at(folder);
+  const bool has_lacked_copy = service.run && service.run->has_lacked_copy();
   service.run.reset();
   const std::string error = release_line(first_line(node_.log.masked(outcome.error)));
-  if (outcome.kind == failed) {
+  if (has_lacked_copy) {
+    service.record = {
+        Stage::lacked_copy,
+        fmt::format(
+            "its release command has failed on the restored data, perhaps because it needs the running copy: "
+            "{1}; restore another archive, or stop the clients of its port and run `p2p_admin service "
+            "restart "
+            "{0} --node {2}`, which starts the copy on the unmigrated data if the command fails again",
+            folder, error, node_.facts.node_id)};
+  } else if (outcome.kind == failed) {
     service.record = {
         Stage::failed,
         fmt::format("its release command has failed on the restored data: {1}; restore another "

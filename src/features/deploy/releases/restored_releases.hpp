@@ -44,13 +44,14 @@ class RestoredReleases {
     due,
     started,
     failed,
-    unknown  ///< the file was unreadable, so the data may or may not be restored
+    lacked_copy,  ///< it has failed without changing the data, and may need the copy's fixed port
+    unknown       ///< the file was unreadable, so the data may or may not be restored
   };
   struct Record {
     Stage stage = Stage::due;
     std::string text{};  ///< `started`: the id of the task; otherwise why the last run has not succeeded
 
-    [[nodiscard]] bool awaits_person() const { return stage == Stage::failed || stage == Stage::unknown; }
+    [[nodiscard]] bool awaits_person() const { return stage != Stage::due && stage != Stage::started; }
   };
   struct Service {
     Record record{};
@@ -58,6 +59,7 @@ class RestoredReleases {
         before_restore{};    ///< while a restore may still fail without a change
     bool is_wanted = false;  ///< something waits for a run, or for its former failure
     bool is_reading = false;
+    bool is_copy_allowed = false;  ///< for the next run, as in RestoredRun
     Instant next_try{};
     std::unique_ptr<RestoredRun> run{};
   };

@@ -14,11 +14,16 @@ namespace {
 
 /// Shorter than the start of a program, which must be unlisted before it is ready.
 constexpr std::chrono::milliseconds restored_run_poll{20};
-/// A command that has written nothing by then may be waiting for the copy.
-constexpr std::chrono::seconds longest_run_without_copy{12};
 constexpr std::chrono::seconds pause_after_failed_read{1}, pause_between_kills{30};
 constexpr std::size_t max_logged_output = 4096;
-constexpr const char* restored_run_step = "running its release command on the restored data";
+
+std::string restored_run_step(const ProgramSettings& program) {
+  std::string step = "running its release command on the restored data";
+  if (program.fixed_port == 0) return step;
+  return step + fmt::format(
+                    "; if that waits for port {}, stop the clients and start the copy with `service restart`",
+                    program.fixed_port);
+}
 
 /// It is a task, because the node cannot read the data of a service that has its own account.
 std::vector<std::string> command_to_find_change(WallTime since) {
@@ -53,7 +58,6 @@ void RestoredRun::run_task(const std::string& id, std::vector<std::string> comma
                                if (alive.expired()) return;
                                if (!started)
                                  return ended({Outcome::unstarted, started.error().message()}, "");
-                               if (id == id_) began_ = node_.clock.now();
                                follow_task(id, 0, "", ended);
                              });
 }
@@ -101,7 +105,6 @@ void RestoredRun::begin(const std::string& id) {
 void RestoredRun::launch() {
   id_ = new_id();
   outcome_.reset();
-  began_ = Instant::max();
   began_wall_ = node_.clock.wall();
   kill_at_ = node_.clock.now() + program_.release_timeout + ReleaseWatch::time_to_launch;
   if (auto recorded = hooks_.record_start(id_); !recorded)
@@ -129,7 +132,7 @@ void RestoredRun::poll() {
   const ServiceSlot* const slot = node_.services.find_folder(folder_);
   if (slot != nullptr) {
     if (slot->status == ServiceStatus::starting && slot->step == ServiceLoader::deferred_start_step)
-      node_.services.report_step(folder_, restored_run_step);
+      node_.services.report_step(folder_, restored_run_step(program_));
     keep_unlisted(node_.services, slot->candidate.get(), now);
     keep_unlisted(node_.services, slot->running.get(), now);
   }
@@ -146,7 +149,7 @@ void RestoredRun::poll() {
 bool RestoredRun::has_ended(const ServiceSlot* slot) {
   const Instant now = node_.clock.now();
   if (!outcome_) {
-    if (copy_ == Copy::undecided && now - longest_run_without_copy > began_) decide_on_copy();
+    if (copy_ == Copy::undecided && is_copy_requested_) decide_on_copy();
     if (now < kill_at_) return false;
     kill_at_ = now + pause_between_kills;
     node_.release_tasks->kill(id_, folder_);
@@ -179,6 +182,9 @@ void RestoredRun::decide_on_copy() {
       copy_ = Copy::withheld;
     } else if (was_running && outcome_) {
       copy_ = Copy::undecided;  // it may have written just before its end
+    } else if (program_.fixed_port != 0 && !is_copy_allowed_) {
+      copy_ = Copy::withheld;
+      has_lacked_copy_ = true;
     } else {
       copy_ = was_running ? Copy::given : Copy::wanted;
       node_.log.info("Deploy", "{}: starting the copy unlisted, because its release command may need it",

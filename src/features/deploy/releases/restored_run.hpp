@@ -2,9 +2,11 @@
 //
 // A command may work through the copy's port, as `psql` does, and nothing in service.toml says so:
 //
-//  1. The command runs while the copy is stopped. It fails, or keeps waiting for the port.
+//  1. The command runs while the copy is stopped, and fails.
 //  2. It has not changed the data folder, so the copy is started for it. The copy is not ready, and no proxy gets its address.
-//  3. A command that has failed is run once more.
+//  3. The command is run once more.
+//
+// Clients know a fixed port without a proxy, and would reach the data before its migration. So there, step 2 needs `allow_copy`.
 //
 // Threads:  the main loop.
 // Lifetime: `node` outlives it. The command continues after its destruction.
@@ -46,6 +48,12 @@ class RestoredRun {
 
   /// `id`: of the task that an earlier process of this node has started, or empty.
   void begin(const std::string& id);
+  /// An administrator lets the copy start if the command fails.
+  void allow_copy() { is_copy_allowed_ = true; }
+  /// The same, and at once if the command is running, because it may be waiting for the fixed port.
+  void request_copy() { is_copy_allowed_ = is_copy_requested_ = program_.fixed_port != 0; }
+  /// Whether the copy was not started for a failed command only because that was not allowed.
+  [[nodiscard]] bool has_lacked_copy() const { return has_lacked_copy_; }
   [[nodiscard]] bool needs_copy() const { return copy_ == Copy::wanted || copy_ == Copy::given; }
 
  private:
@@ -73,10 +81,11 @@ class RestoredRun {
   const ProgramSettings program_;
   const Hooks hooks_;
   std::string id_;  // of the command's task
-  Instant began_{}, kill_at_{};
+  Instant kill_at_{};
   WallTime began_wall_{};
   std::optional<Outcome> outcome_;  // none while the command runs
   Copy copy_ = Copy::undecided;
+  bool is_copy_allowed_ = false, is_copy_requested_ = false, has_lacked_copy_ = false;
   const std::shared_ptr<const void> alive_ = std::make_shared<int>();
 };
 
