@@ -4,7 +4,7 @@ import shutil
 import unittest
 from pathlib import Path
 
-from backup_kit import LEDGER, BackupCase
+from backup_kit import LEDGER, BackupCase, archive
 from testbed.wire import until
 
 # It logs the schema with which it starts, and migrates its data when it is asked for /migrate.
@@ -62,13 +62,14 @@ class RestoredData(BackupCase):
 
     def test_the_copy_starts_only_with_migrated_data_also_on_another_machine_and_if_it_was_disabled(self) -> None:
         data = self.migrated("shop", IN_FILES)
-        self.works("restore", "shop", "shop.tar")
+        self.assertRegex(self.works("restore", "shop", "shop.tar"), r"4\. run its release command.*\n *5\. start it")
+        self.assertNotIn("release command", self.restore(archive(("rows", b"new\n")), "--dry-run"))
         self.assertEqual(self.events(data), ["run", "start 2"])
         self.works("disable", "shop", "--node", "db1", "--yes")
         self.works("restore", "shop", "shop.tar")
         self.works("enable", "shop", "--node", "db1")
         self.await_events(data, "run", "start 2", "run", "start 2")
-        self.works("restore", "shop", "shop.tar", "--node", "db2")
+        self.assertRegex(self.works("restore", "shop", "shop.tar", "--node", "db2"), r"move shop.*\n *4\. run its release command")
         self.assertEqual(self.events(self.db2.state / "nodes/8001/data/shop"), ["run", "start 2"])
 
     def test_a_failed_command_fails_the_restore_and_is_repeated_only_on_request(self) -> None:

@@ -34,6 +34,9 @@ class DeployedData {
   [[nodiscard]] virtual bool is_trying_variables(const std::string& folder) const = 0;
   [[nodiscard]] virtual Result<void> check_variables(const std::string& folder) const = 0;
 
+  /// Whether the version that is deployed for that node has a release command.
+  std::function<bool(std::string_view folder, const std::string& node)> has_release_command;
+
  protected:
   ~DeployedData() = default;
 };

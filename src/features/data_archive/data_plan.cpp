@@ -89,7 +89,8 @@ void warn_of_data_elsewhere(const ServiceCopies& deployed, DataPlan& plan) {
                                       plan.service, names_text(with_data, 10), plan.node, with_data.front()));
 }
 
-std::vector<std::string> data_steps(const DataPlan& plan, DataOperation operation) {
+std::vector<std::string> data_steps(const DataPlan& plan, const DataPlanRequest& request) {
+  const DataOperation operation = request.operation;
   const std::string copy = plan.service + " on " + plan.node;
   const std::string stop = "stop " + copy + (plan.state == "ready" ? "" : ", if it is running");
   if (operation == DataOperation::live_backup)
@@ -103,11 +104,19 @@ std::vector<std::string> data_steps(const DataPlan& plan, DataOperation operatio
   const std::string unpack = "unpack the archive on " + plan.node;
   const std::string replace = fmt::format("replace its data; the former data is set aside in DATA_DIR/{}",
                                           launcher::restore_folder_name);
-  if (is_disabled) return {unpack, replace, "leave it stopped, because it is disabled"};
-  if (!plan.needs_move) return {unpack, stop, replace, "start it"};
-  return {unpack, replace,
-          fmt::format("move {} to {}; its present copy stops, and that copy's data stays behind",
-                      plan.service, plan.node)};
+  std::vector<std::string> steps{unpack};
+  if (!is_disabled && !plan.needs_move) steps.push_back(stop);
+  steps.push_back(replace);
+  if (plan.needs_move)
+    steps.push_back(fmt::format("move {} to {}; its present copy stops, and that copy's data stays behind",
+                                plan.service, plan.node));
+  if (request.has_release(plan.node))
+    steps.emplace_back("run its release command on the restored data");
+  else if (plan.state == "unknown")
+    steps.emplace_back("run its release command on the restored data, if it has one");
+  if (!plan.needs_move)
+    steps.emplace_back(is_disabled ? "leave it stopped, because it is disabled" : "start it");
+  return steps;
 }
 
 }  // namespace
@@ -122,7 +131,7 @@ Result<DataPlan> plan_data_transfer(const Availability& now, const DataPlanReque
   if (deployed != nullptr)
     if (auto described = describe_copy(*deployed, request.operation, plan); !described)
       return fail(described.error());
-  plan.steps = data_steps(plan, request.operation);
+  plan.steps = data_steps(plan, request);
   if (deployed != nullptr && request.operation != DataOperation::restore)
     warn_of_data_elsewhere(*deployed, plan);
   if (request.operation != DataOperation::live_backup && plan.state == "ready" &&

@@ -3,6 +3,7 @@
 // Pure. Threads: any.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,6 +30,8 @@ struct DataPlanRequest {
   DataOperation operation = DataOperation::backup;
   std::string node{};      ///< empty: not chosen
   std::string own_node{};  ///< if the node that plans has a service of this name
+  /// Whether the version that is deployed for that node has a release command.
+  std::function<bool(const std::string& node)> has_release = [](const std::string&) { return false; };
 };
 
 [[nodiscard]] Result<DataPlan> plan_data_transfer(const Availability& now, const DataPlanRequest& request);

@@ -2,6 +2,7 @@
 
 #include "data_archive/archive_risks.hpp"
 #include "data_archive/data_plan.hpp"
+#include "feature/deployed_data.hpp"
 #include "feature/maintenance.hpp"
 #include "framework/service_registry.hpp"
 #include "model/method_path.hpp"
@@ -27,6 +28,7 @@ Result<DataPlanRequest> read_plan_request(const DataArchiveContext& node, std::s
     return fail(Errc::invalid_params, "operation: expected backup, live-backup or restore");
   if (node.services.find_folder(service) != nullptr || node.services.find(service) != nullptr)
     request.own_node = node.peers.self();
+  request.has_release = std::bind_front(node.deployed_data->has_release_command, request.service);
   return request;
 }
 

@@ -212,6 +212,13 @@ void check_service_health(DeployContext& node, const std::string& name, ServiceK
   node.health.check(slot->service, std::move(done));
 }
 
+bool has_release_on(const Deployment& deployment, const std::string& node) {
+  const auto canary = deployment.canaries.find(node);
+  const auto program =
+      deployment.programs.find(canary == deployment.canaries.end() ? deployment.package : canary->second);
+  return program != deployment.programs.end() && !program->second.release.empty();
+}
+
 /// Lower is a better source of packages. A node that dials out is the last resort, since its upload is often slow.
 int distance_of(const ClusterMember* member, const Config& own) {
   if (member == nullptr || member->is_roaming()) return 4;
@@ -298,6 +305,10 @@ class DeployFeature final : public Feature {
     add_deployment_routes(node, reader_, changes_);
     add_package_routes(node, packages_);
     versions_.start();
+    data_lookup_.has_release_command = [this](std::string_view folder, const std::string& id) {
+      const Deployment* const deployment = table_.snapshot().find(folder);
+      return deployment != nullptr && has_release_on(*deployment, id);
+    };
     node.loader.kept_versions = [this] { return versions_to_keep(table_.snapshot(), versions_.installed()); };
   }
 
