@@ -281,7 +281,8 @@ class DeployFeature final : public Feature {
         running_packages_(node, keeper_),
         replicas_(node, store, versions_.fetches()),
         table_(node),
-        data_ledger_(node, table_, data_, keeper_),
+        losses_(node, table_, data_),
+        data_ledger_(node, table_, data_, keeper_, losses_),
         stateless_search_(node, table_, replicas_),
         fleet_(node, table_, keeper_, data_, [this] { return drainer_.stage(); }),
         placements_(node, table_, fleet_, keeper_),
@@ -333,6 +334,7 @@ class DeployFeature final : public Feature {
     local_.keep();
     if (!has_changed) rollouts_.tick();  // otherwise `table_changed` has just followed them
     running_packages_.tick(table_.snapshot());
+    losses_.tick();
     data_ledger_.tick();
     stateless_search_.tick();
     restored_.tick();
@@ -415,6 +417,7 @@ class DeployFeature final : public Feature {
   RunningPackages running_packages_;
   PackageReplicas replicas_;
   DeploymentStore table_;
+  KnownLosses losses_;
   DataLedger data_ledger_;
   StatelessSearch stateless_search_;
   FleetView fleet_;

@@ -10,7 +10,7 @@ namespace p2p {
 namespace {
 
 constexpr PeerRoute data_news_route{.verb = "POST", .pattern = "/peer/deployments/data"};
-constexpr std::array<std::string_view, 3> data_news_names{"found", "lost", "emptied"};
+constexpr std::array<std::string_view, 4> data_news_names{"found", "lost", "emptied", "restored"};
 constexpr std::chrono::seconds until_news_is_repeated{5};
 /// The news of all nodes within this time causes one write of the table.
 constexpr std::chrono::seconds between_data_writes{2};
@@ -26,8 +26,8 @@ const ClusterMember* keeper_of_table(const Leadership& leadership, const Cluster
 }  // namespace
 
 DataLedger::DataLedger(DeployContext& node, DeploymentStore& table, const DataWatch& watch,
-                       const ServiceKeeper& keeper)
-    : node_(node), table_(table), watch_(watch), keeper_(keeper) {
+                       const ServiceKeeper& keeper, const KnownLosses& losses)
+    : node_(node), table_(table), watch_(watch), keeper_(keeper), losses_(losses) {
   node.peers.handle(data_news_route, [this](const PeerCall& call, NodeDone reply) { reply(receive(call)); });
 }
 
@@ -49,6 +49,7 @@ DataLedger::News DataLedger::own_news() const {
   for (const Deployment& deployment : table_.snapshot().deployments) {
     DataSight sight = watch_.sight(deployment.service);
     sight.is_being_removed = keeper_.is_removing(deployment.service);
+    sight.is_restored = losses_.is_restored(deployment.service);
     if (const std::optional<DataNews> news = data_news(deployment, row, sight))
       all[deployment.service] = *news;
   }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "deploy/data/data_watch.hpp"
+#include "deploy/machine/known_losses.hpp"
 #include "deploy/machine/service_keeper.hpp"
 #include "deploy/table/deployment_store.hpp"
 
@@ -17,8 +18,8 @@ namespace p2p {
 class DataLedger {
  public:
   /// Registers its route.
-  DataLedger(DeployContext& node, DeploymentStore& table, const DataWatch& watch,
-             const ServiceKeeper& keeper);
+  DataLedger(DeployContext& node, DeploymentStore& table, const DataWatch& watch, const ServiceKeeper& keeper,
+             const KnownLosses& losses);
 
   /// Call it once a second.
   void tick();
@@ -35,6 +36,7 @@ class DataLedger {
   DeploymentStore& table_;
   const DataWatch& watch_;
   const ServiceKeeper& keeper_;
+  const KnownLosses& losses_;
   News told_;
   Instant told_at_{}, recorded_at_{};
   std::map<std::string, News> received_;  // by node

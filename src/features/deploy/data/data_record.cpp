@@ -30,6 +30,7 @@ bool was_overlooked(const Deployment& deployment, const std::string& node) {
 }
 
 bool is_data_news(const Deployment& deployment, const NodeRow& node, DataNews news) {
+  if (news == DataNews::restored) return std::ranges::count(deployment.data_lost_on, node.id) > 0;
   const bool is_placed = deployment.is_placed_on(node);
   if (news == DataNews::found)
     return !deployment.had_data_on(node.id) && (is_placed || was_overlooked(deployment, node.id));
@@ -81,8 +82,9 @@ bool is_stateful_on(const Deployment& deployment, const std::string& node) {
 }
 
 std::optional<DataNews> data_news(const Deployment& deployment, const NodeRow& node, const DataSight& sight) {
+  if (sight.is_restored && is_data_news(deployment, node, DataNews::restored)) return DataNews::restored;
   const bool may_start_empty = !deployment.is_stateful() || sight.was_unprotected;
-  if (sight.began_empty && may_start_empty && sight.is_running &&
+  if (sight.began_empty && !sight.is_restored && may_start_empty && sight.is_running &&
       is_data_news(deployment, node, DataNews::lost))
     return DataNews::lost;
   if (sight.has_files == true && (sight.is_being_removed || deployment.is_placed_on(node)) &&
@@ -96,6 +98,8 @@ bool record_data_news(Deployment& deployment, const NodeRow& node, DataNews news
   if (!is_data_news(deployment, node, news)) return false;
   if (news == DataNews::emptied)
     forget_data(deployment, node.id);
+  else if (news == DataNews::restored)
+    std::erase(deployment.data_lost_on, node.id);
   else if (news == DataNews::found)
     record_data(deployment, node.id, !deployment.is_placed_on(node));
   else

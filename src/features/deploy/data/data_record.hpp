@@ -13,9 +13,10 @@ namespace p2p {
 
 /// What a node tells the writer when the table is wrong about its data folder.
 enum class DataNews : std::uint8_t {
-  found,   ///< the folder has files
-  lost,    ///< the copy has started with an empty folder, although it had data
-  emptied  ///< the node has seen the files being deleted, so its disk was not replaced
+  found,    ///< the folder has files
+  lost,     ///< the copy has started with an empty folder, although it had data
+  emptied,  ///< the node has seen the files being deleted, so its disk was not replaced
+  restored  ///< a restore has brought back the data that was lost
 };
 
 /// What a node has seen of one data folder since the node has started.
@@ -27,6 +28,7 @@ struct DataSight {
   bool was_unprotected =
       false;  ///< since it began empty, the node was to run a version without `stateful = true`
   bool is_being_removed = false;  ///< the copy
+  bool is_restored = false;       ///< as in KnownLosses
 };
 
 /// Whether the version that this node is to run has `stateful = true`. During a rollout, that differs between nodes.
