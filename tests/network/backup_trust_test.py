@@ -129,11 +129,39 @@ class BackupTrust(BackupCase):
 
         self.works("backup", "cache", "new.tar", "--live")
         self.works("backup", "cache", "new.tar", "--live", "--accept", "data:cache")
-        self.works("restore", "cache", "db.tar")
-        self.works("accept-loss", "cache", "--node", "db2")
+        self.db2.stop(signal.SIGKILL)
+        self.db2.start("worker", ready=False)
+        until(lambda: self.ctl.ran("service", "restore", "cache", "db.tar", "--dry-run").returncode == 0, self.db2.text, 60)
+        (self.ctl.home / "plain.tar").write_bytes(archive(("rows", b"new\n")))
+        for file, why in ("new.tar", "made after the loss"), ("plain.tar", "nothing proves"):
+            self.assertRegex(self.works("restore", "cache", file, "--accept", "data:cache"), "data_lost stays.*" + why)
+        self.works("backup", "cache", "new.tar", "--live", code=1)
+        self.assertNotIn("data_lost", self.works("restore", "cache", "db.tar"))
+        self.assertNotIn("data_lost", self.ctl.ran("status").stdout)
         self.works("backup", "cache", "new.tar", "--live")
         with tarfile.open(self.ctl.home / "new.tar") as tar:
             self.assertEqual(tar.extractfile("rows").read(), b"precious\n")
+
+    def test_a_restore_ends_the_report_of_its_loss_after_the_writer_and_the_node_were_away_but_not_that_of_the_next(self) -> None:
+        self.deploy("photos", SETTINGS.replace("stateful = true\n", ""))
+        data = self.db2.state / "nodes/8001/data/photos"
+        (data / "rows").write_text("precious\n")
+        self.works("backup", "photos", "photos.tar", "--live")
+        self.lose(data)
+        self.ctl.stop()
+        restored = self.db2.ran("service", "restore", "photos", self.ctl.home / "photos.tar", "--node", "db2", "--yes")
+        self.assertIn("ends when the writer has heard", restored.stderr)
+        self.db2.stop(signal.SIGKILL)
+        self.ctl.start("coordinator")
+        until(lambda: "data_lost" in self.ctl.ran("status").stdout, self.ctl.text, 60)
+        self.db2.start("worker", ready=False)
+        until(lambda: self.ctl.ran("service", "backup", "photos", "photos.tar", "--live").returncode == 0, self.db2.text, 90)
+        self.assertNotIn("data_lost", self.ctl.ran("status").stdout)
+
+        self.lose(data)
+        self.assertIn("made after the loss", self.works("backup", "photos", "empty.tar") + self.works("restore", "photos", "empty.tar"))
+        self.works("accept-loss", "photos", "--node", "db2")
+        until(lambda: self.net.answers(self.ctl, "db1"), self.db1.text, 60)
 
     def test_a_refusal_by_the_machine_of_the_copy_reaches_the_client_with_its_risks(self) -> None:
         (folder := self.ctl.home / "ledger").mkdir()

@@ -4,9 +4,11 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/time/clock.hpp"
 #include "hosting/tasks/data_place.hpp"
 
 namespace p2p {
@@ -36,6 +38,11 @@ class DeployedData {
 
   /// Whether the version that is deployed for that node has a release command.
   std::function<bool(std::string_view folder, const std::string& node)> has_release_command;
+  /// Call it when a restore has replaced the data. An archive from before a loss on this node ends the report `data_lost`.
+  /// `archived_at`: none unless a manifest of this service gives it. Returns a warning if the report stays, or nothing.
+  std::function<std::string(const std::string& folder, std::optional<WallTime> archived_at)> note_restore;
+  /// Whether the writer has yet to end that report.
+  std::function<bool(const std::string& folder)> is_ending_loss;
 
  protected:
   ~DeployedData() = default;

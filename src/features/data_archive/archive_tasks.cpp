@@ -118,7 +118,12 @@ class ArchiveSession {
     if (!totals) return ask_node(Value{{"op", "finish"}, {"error", totals.error().message()}});
     client.queue(Value{{"op", "starting"}});
     (void)client.flush_some();
-    return ask_node(Value{{"op", "finish"}, {"entries", totals->entries}, {"bytes", totals->bytes}});
+    Value request{{"op", "finish"}, {"entries", totals->entries}, {"bytes", totals->bytes}};
+    if (const auto& manifest = totals->manifest; manifest && manifest->service == service)
+      request.set("archived_at", manifest->time);
+    Result<Value> copy = ask_node(request);
+    if (copy && (*copy)["warning"].is_string()) warn((*copy)["warning"].as_string());
+    return copy;
   }
 
   [[nodiscard]] std::string way_back(const std::string& path) const {

@@ -7,6 +7,7 @@
 #include "hosting/services_folder.hpp"
 #include "model/error_table.hpp"
 #include "model/hold_reasons.hpp"
+#include "model/value_text.hpp"
 
 namespace p2p {
 namespace {
@@ -15,6 +16,8 @@ constexpr std::chrono::milliseconds copy_check_interval{50};
 constexpr std::chrono::minutes longest_wait_for_rollout{15};
 /// The service's own timeouts normally end a stop or a start long before.
 constexpr std::chrono::hours longest_wait_for_copy{2};
+/// To end the report of a loss, so that a backup can follow the restore at once.
+constexpr std::chrono::seconds longest_wait_for_writer{10};
 constexpr int max_requests_per_turn = 4;
 constexpr std::size_t max_recorded_error = 300;
 
@@ -151,6 +154,9 @@ void DataTransfer::finish(const Value& report) {
     if (report[name].kind() == Value::Kind::integer) event_.params.set(name, report[name]);
   has_failed_ = report["error"].is_string();
   if (has_failed_) event_.params.set("error", cut_text(report["error"].as_string(), max_recorded_error));
+  if (is_restore() && !has_failed_)
+    loss_warning_ = node_.deployed_data->note_restore(
+        order_.folder, parse_wall_time(string_or_empty(report["archived_at"])));
   restores_.forget(order_.folder);
   if (is_restore() && !has_failed_) restores_.await_move(order_.folder);
   node_.services_folder.release(order_.folder);
@@ -171,6 +177,8 @@ void DataTransfer::check_start() {
   if (!*is_released) return enter(Phase::starting);  // the command has a time limit of its own
   const auto waited = node_.clock.now() - phase_began_;
   if (waited >= longest_wait_for_copy) return conclude(fail(Errc::timeout, "it is still starting"));
+  const bool is_ending_loss = is_restore() && node_.deployed_data->is_ending_loss(folder);
+  if (is_ending_loss && waited < longest_wait_for_writer) return check_later();
   if (node_.services_folder.is_busy(folder)) return check_later();
   if (slot == nullptr) return conclude(Value("absent"));
   if (slot->activity == ServiceSlot::Activity::waiting && slot->has_waited_long)
@@ -190,7 +198,10 @@ void DataTransfer::conclude(const Result<Value>& state) {
   if (!state && !has_failed_)
     event_.params.set("error",
                       cut_text("the copy is not running: " + state.error().message(), max_recorded_error));
-  const Result<Value> response = state ? Result<Value>(Value{{"state", *state}}) : state;
+  Result<Value> response = state ? Result<Value>(Value{{"state", *state}}) : state;
+  if (is_restore() && node_.deployed_data->is_ending_loss(order_.folder))
+    loss_warning_ = order_.folder + ": the report data_lost ends when the writer has heard of this restore";
+  if (response && !loss_warning_.empty()) response->set("warning", loss_warning_);
   if (!state || has_failed_) return end("failed", response);
   if (is_restore()) return end("ok", response);
   // The end of the archive may still be in a buffer on the way, and the client's disk may be full.

@@ -4,7 +4,8 @@
 //   {"op": "receive"}                               a restore is about to write; it is recorded as unfinished
 //   {"op": "stop"}                                  the response comes when the copy has stopped, with `was_running` and perhaps a `warning`
 //   {"op": "finish", "entries", "bytes", "error"}   the data folder is consistent; the response has the copy's `state`, and
-//                                                   after a restore it waits for the release command
+//                                                   after a restore it waits for the release command, and may have a `warning`;
+//                                                   `archived_at` is the time in the manifest, if that names this service
 //   {"op": "receipt", "error"}                      after a successful `finish` of a backup: whether the client has the archive
 //
 // However the task ends, the copy is started again. A hold is only in memory, so it also ends with the node.
@@ -66,6 +67,7 @@ class DataTransfer {
   FdWatch watch_;
   Job on_end_;
   AuditEvent event_;
+  std::string loss_warning_;
   Phase phase_ = Phase::open;
   Instant phase_began_{};
   bool has_stopped_copy_ = false;  // it was running or starting

@@ -306,6 +306,8 @@ class DeployFeature final : public Feature {
     add_deployment_routes(node, reader_, changes_);
     add_package_routes(node, packages_);
     versions_.start();
+    data_lookup_.note_restore = std::bind_front(&KnownLosses::note_restore, &losses_);
+    data_lookup_.is_ending_loss = std::bind_front(&KnownLosses::is_ending, &losses_);
     data_lookup_.has_release_command = [this](std::string_view folder, const std::string& id) {
       const Deployment* const deployment = table_.snapshot().find(folder);
       return deployment != nullptr && has_release_on(*deployment, id);

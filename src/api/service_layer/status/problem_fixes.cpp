@@ -208,8 +208,8 @@ ProblemFixes fixes_of_missed_data(const std::string& service, const FixedNodes& 
 ProblemFixes fixes_of_lost_data(const std::string& service, const FixedNodes& nodes) {
   ProblemFixes fixes;
   if (!nodes.empty()) fixes.push_back(restore_fix(service, *nodes.begin()));
-  append_fixes(fixes,
-               fixes_of_missed_data(service, nodes, "if you do not need the data, or have restored it"));
+  append_fixes(fixes, fixes_of_missed_data(service, nodes,
+                                           "if you do not need the data, or this stays after its restore"));
   return fixes;
 }
 
