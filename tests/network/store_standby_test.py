@@ -1,6 +1,7 @@
 """A write is confirmed once the standby has it, and `coordinators recover` refuses unless a loss is ruled out."""
 
 import signal
+import time
 import unittest
 
 from restores import values
@@ -88,16 +89,16 @@ class Confirmation(StandbyCase):
             self.recover()
         self.assertNotIn("writes to stores", status(self.hub2))
 
-    def test_a_writer_that_has_handed_over_confirms_nothing_until_its_standby_knows_that_it_is_back(self) -> None:
+    def test_a_writer_that_has_handed_over_continues_alone_once_its_standby_no_longer_relies_on_that(self) -> None:
         self.put("first")
         self.hub.stop()
         with self.hub.output_rule(f"ip daddr {self.hub2.address} drop"):
             self.hub.start("coordinator")
-            self.assertIn("waits up to a minute", self.hub.ran("store", "rm", "notes", "--yes").stderr)
-            self.assertEqual(values(self.hub), {"last": "first"})
-        until(lambda: isinstance(ask(self.web, "store_put", "last", "back"), str), self.hub.text, 90)
-        with self.hub.output_rule(f"ip daddr {self.hub2.address} drop"):
-            self.put("alone")
+            started = time.monotonic()
+            until(lambda: isinstance(ask(self.web, "store_put", "last", "alone"), str), self.hub.text, 90)
+            self.assertIn("--accept data", self.hub2.run("coordinators", "recover", "--dry-run", code=1))
+            self.assertLess(time.monotonic() - started, 30)
+            self.assertIn(LACKS, status(self.hub))
             self.hub.stop()
         self.refusal()
 

@@ -175,8 +175,9 @@ void StoreStory::recover() {
   std::erase(lost, &survivor);
   absent_ = nullptr;
   cluster_.start(survivor);
-  if (!uses_etcd() && dice_.one_in(2)) hand_over(*lost.front());
-  for (const auto deadline = history_.clock.now() + 10s;
+  const bool hands_over = !uses_etcd() && dice_.one_in(2);
+  if (hands_over) hand_over(*lost.front());
+  for (const auto deadline = history_.clock.now() + (hands_over ? 1s : 10s);  // a handover soon expires
        history_.clock.now() < deadline && !history_.has_failed();) {
     for (Machine* each : lost)
       if (each->has_power) cluster_.cut_power(*each);  // again, if the end of a fault has started it
@@ -202,7 +203,7 @@ void StoreStory::hand_over(Machine& writer) {
   cluster_.start(writer);
   cluster_.advance(dice_.between(2s, 10s));
   cluster_.isolate(writer);
-  cluster_.advance(dice_.one_in(4) ? 70s : 20s);
+  if (dice_.one_in(2)) cluster_.advance(20s);
   history_.count("a writer that had stopped ran again behind a broken network");
 }
 

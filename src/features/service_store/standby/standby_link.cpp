@@ -184,7 +184,8 @@ std::vector<FeatureProblem> StandbyLink::problems() const {
 ///
 /// 1. The writer ends its rounds, and asks the standby for all positions. The standby's time begins with its response.
 /// 2. The writer saves its promise, which begins later and so ends later, and tells the standby.
-/// 3. If the writer starts again meanwhile, it refuses writes until it has reached the standby, which then forgets the handover.
+/// 3. If the writer starts again meanwhile, writes wait until the promise ends, or it has reached the standby, which then forgets the
+///    handover.
 void StandbyLink::hand_over(Job done) {
   const std::string id = standby();
   if (id.empty() || std::ranges::count(node_.peers.live_others(), id) == 0) return done();
@@ -203,7 +204,7 @@ void StandbyLink::hand_over(Job done) {
 }
 
 void StandbyLink::promise_and_tell(const std::string& id, const Value& serial, Job done) {
-  const WallTime until = std::chrono::ceil<std::chrono::seconds>(node_.clock.wall() + handover_time);
+  const WallTime until = std::chrono::ceil<std::chrono::milliseconds>(node_.clock.wall() + handover_time);
   if (auto saved = node_.state.write(handover_file, rfc3339(until)); !saved) {
     node_.log.warn("Store", "cannot hand the stores over to the standby: {}", saved.error().message());
     return done();
@@ -216,7 +217,7 @@ void StandbyLink::promise_and_tell(const std::string& id, const Value& serial, J
 Result<void> StandbyLink::admit_write() const {
   if (!promised_until_ || *promised_until_ <= node_.clock.now() || standby().empty()) return {};
   return fail(
-      store_not_reached("the writer has just been restarted, and waits up to a minute for its standby, which "
+      store_not_reached("the writer has just been restarted, and waits a few seconds for its standby, which "
                         "may have taken over"));
 }
 

@@ -11,8 +11,9 @@ namespace p2p {
 /// How long a write waits for the standby. All stores pause for this long when the standby fails.
 inline constexpr std::chrono::seconds standby_timeout{2};
 /// How long a writer that has stopped in good order confirms no write without its standby. A recovery needs no acceptance for that
-/// long, but a writer that starts again without its standby refuses writes for the rest of it.
-inline constexpr std::chrono::seconds handover_time{60};
+/// long. If the writer starts again without its standby, writes wait for the rest of it, and so it must be shorter than
+/// StoreLink::time_to_find_writer.
+inline constexpr std::chrono::seconds handover_time{7};
 
 inline constexpr PeerRoute standby_route{.verb = "POST",
                                          .pattern = "/peer/stores/confirm",

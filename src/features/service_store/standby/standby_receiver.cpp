@@ -114,10 +114,10 @@ std::string StandbyReceiver::why_writes_may_be_lost() const {
   if (handover_ && saved(handover_->positions) == handover_->positions) {
     if (node_.clock.now() < handover_->until) return {};
     return fmt::format(
-        "it had all writes when {0} stopped, but that was more than a minute ago, and it cannot tell whether "
-        "{0} has "
-        "run since then behind a broken network",
-        writer);
+        "it had all writes when {0} stopped, but that was more than {1} seconds ago, and it cannot tell "
+        "whether "
+        "{0} has run since then behind a broken network",
+        writer, handover_time.count());
   }
   const ClusterViewPtr view = node_.peers.members();
   if (const ClusterMember* const member = view->find(writer);

@@ -297,7 +297,7 @@ Command coordinators_command() {
           "changes to users and revocations, and exits. Unused join and claim tokens stop working.\n"
           "It needs --accept data, because confirmed writes to stores may be lost, unless the writer of two "
           "coordinators was "
-          "stopped in good order within the last minute.\n"
+          "stopped in good order within the last 7 seconds.\n"
           "Exits with status 7 if a node was unreachable; that node gets the change when it reconnects."};
   const Command dismiss{.name = "dismiss",
                         .purpose = "end the warning that `status` shows after a recovery",
