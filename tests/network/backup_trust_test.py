@@ -148,8 +148,10 @@ class BackupTrust(BackupCase):
         (data / "rows").write_text("precious\n")
         self.works("backup", "photos", "photos.tar", "--live")
         self.lose(data)
+        token = self.ctl.run("token", "issue", "--role", "admin").strip()
         self.ctl.stop()
-        restored = self.db2.ran("service", "restore", "photos", self.ctl.home / "photos.tar", "--node", "db2", "--yes")
+        restored = self.ctl.ran("service", "restore", "photos", "photos.tar", "--node", "db2", "--coord", self.db2.at,
+                                env={"P2P_API_TOKEN": token})
         self.assertIn("ends when the writer has heard", restored.stderr)
         self.db2.stop(signal.SIGKILL)
         self.ctl.start("coordinator")

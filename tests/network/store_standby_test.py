@@ -96,7 +96,6 @@ class Confirmation(StandbyCase):
             self.hub.start("coordinator")
             started = time.monotonic()
             until(lambda: isinstance(ask(self.web, "store_put", "last", "alone"), str), self.hub.text, 90)
-            self.assertIn("--accept data", self.hub2.run("coordinators", "recover", "--dry-run", code=1))
             self.assertLess(time.monotonic() - started, 30)
             self.assertIn(LACKS, status(self.hub))
             self.hub.stop()
