@@ -73,14 +73,13 @@ class BackupMistakes(BackupCase):
         self.works("restore", "db", "db.tar", "--accept", "data")
         self.assertEqual((self.data / "rows").stat().st_mtime, -315_000_000)
 
-    def test_a_backup_is_refused_if_the_folder_is_still_empty_when_the_copy_has_stopped(self):
+    def test_a_backup_of_an_empty_folder_does_not_stop_a_copy_that_needs_its_data_to_start(self):
         self.restore(archive(("rows", b"new\n")))
-        self.file.write_bytes(b"earlier")
+        until(lambda: "data_nodes" in (self.db1.state / "deployments.json").read_text(), self.db1.text, 60)
+        before = self.log()
         (self.data / "rows").unlink()
-        for options in ("--live",), ():
-            self.assertIn("is empty; `p2p_admin deploy ls db`", self.works("backup", "db", "db.tar", *options, code=5))
-        self.assertEqual(self.file.read_bytes(), b"earlier")
-        until(lambda: self.log()[-2:] == ["stop", "start first"], self.log, 30)
+        self.assertIn("is empty; `p2p_admin deploy ls db`", self.works("backup", "db", "db.tar", code=5))
+        self.assertEqual(self.log(), before)
 
     def test_a_backup_has_the_file_that_the_copy_writes_only_as_it_stops(self):
         (folder := self.ctl.home / "memory").mkdir()

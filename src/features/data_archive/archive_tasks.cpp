@@ -183,10 +183,12 @@ Result<TarTotals> send_data_folder(ArchiveSession& session, const TaskContext& t
                 fmt::format("{} is empty; `p2p_admin deploy ls {}` lists the machines that have data", path,
                             session.service));
   };
+  // Such a copy would not start again with an empty folder.
+  if (task.params["expects_files"] == Value(true) && launcher::has_files(path) == false) return no_data();
   Result<void> ready = session.client.send(Value{{"op", "begin"}, {"size", estimate_data_size(path)}});
   if (ready && !is_live) ready = session.stop_copy(path);
   if (!ready) return fail(ready.error());
-  // Only now, because a program such as Redis may write its first file as it stops.
+  // Otherwise only now, because a program such as Redis may write its first file as it stops.
   if (launcher::has_files(path) == false) return no_data();
   const DataStamp before = is_live ? DataStamp() : stamp_of_data(path);
   const auto send = [&](std::string_view bytes) -> Result<void> {

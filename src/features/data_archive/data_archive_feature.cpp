@@ -8,6 +8,7 @@
 #include "data_archive/data_plan_route.hpp"
 #include "data_archive/data_transfer.hpp"
 #include "data_archive/set_aside_watch.hpp"
+#include "feature/deployed_data.hpp"
 #include "feature/placements.hpp"
 #include "hosting/accounts/inherited_versions.hpp"
 #include "hosting/services_folder.hpp"
@@ -148,6 +149,7 @@ class DataArchiveFeature final : public Feature {
     if (asked->is_dry_run)
       return node_.channels.start_task({.kind = "verify_archive", .params = params}, std::move(done));
     if (!is_restore) params.set("version", installed_version(node_.config.services_dir, *folder));
+    if (!is_restore) params.set("expects_files", node_.deployed_data->expects_files(*folder));
     auto ends = socket_pair();
     if (!ends) return done(fail(ends.error()));
     transfers_[*folder] = std::make_unique<DataTransfer>(
