@@ -115,7 +115,7 @@ class RestoredData(BackupCase):
         data = self.migrated("asks", THROUGH_PORT)
         self.assertRegex(self.works("restore", "asks", "asks.tar", code=3), "needs the running copy.*service restart asks")
         self.assertEqual(self.events(data), [])
-        self.works("restart", "asks", "--node", "db1", "--yes")
+        self.ctl.ran("service", "restart", "asks", "--node", "db1", "--yes")
         self.await_events(data, "start 1", "start 2")
 
     def test_a_command_that_writes_nothing_for_long_gets_the_copy_only_on_request(self) -> None:
@@ -126,7 +126,7 @@ class RestoredData(BackupCase):
             until(lambda: self.events(data), self.db1.text, 90)
             self.assertEqual(self.events(data), ["slow"])
             self.assertIn("if that waits for port", self.ctl.ran("status").stdout)
-            self.works("restart", "waits", "--node", "db1", "--yes")
+            self.ctl.ran("service", "restart", "waits", "--node", "db1", "--yes")
             self.assertIn(b"ok: restored", client.communicate(timeout=90)[0])
         self.assertEqual(self.events(data), ["slow", "start 1", "start 2"])
 
@@ -136,12 +136,12 @@ class RestoredData(BackupCase):
             echo asked >>"$DATA_DIR.log"; while [ -e "$DATA_DIR.fail" ]; do sleep 0.1; done; exit 1""")
         data.with_suffix(".fail").touch()
         self.works("restore", "cart", "cart.tar", code=3)
-        with self.piped("restart", "cart", "--node", "db1", "--yes") as client:
-            self.await_events(data, "start 1", "asked")
-            plan = self.ctl.ran("service", "backup", "cart", "unused.tar", "--dry-run", "-o", "json").stdout
-            self.assertRegex(plan, '"state": *"starting"')
-            data.with_suffix(".fail").unlink()
-            self.assertIn(b"release command has failed", b"".join(client.communicate(timeout=90)))
+        self.assertIn("runs only for its release command", self.works("restart", "cart", "--node", "db1", "--yes", code=7))
+        self.await_events(data, "start 1", "asked")
+        plan = self.ctl.ran("service", "backup", "cart", "unused.tar", "--dry-run", "-o", "json").stdout
+        self.assertRegex(plan, '"state": *"starting"')
+        data.with_suffix(".fail").unlink()
+        until(lambda: "failed on the restored data: " in self.ctl.ran("status").stdout, lambda: self.ctl.ran("status"), 60)
         self.assertIn("Connection refused", self.ctl.run("run", "--in", "cart", "--", THROUGH_PORT, code=7))
 
     def test_a_disabled_service_keeps_its_data_folder_when_its_node_restarts(self) -> None:

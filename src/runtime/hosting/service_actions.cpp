@@ -256,6 +256,10 @@ Result<Value> ServiceActions::outcome(ServiceAction action, const std::string& f
       return fail(Errc::conflict, slot->service + " is stopped: " + slot->disabled_reason);
     if (slot->status != ServiceStatus::running && slot->reason)
       return fail(failure_error(slot->service + " is not running: ", *slot->reason));
+    if (action == ServiceAction::restart && slot->running != nullptr && slot->running->is_unlisted())
+      return fail(Errc::timeout, slot->service +
+                                     " is not ready yet: it runs only for its release command, which "
+                                     "continues; see `p2p_admin status`");
   }
   return registry_.describe(slot->service);
 }
