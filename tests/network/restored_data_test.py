@@ -178,6 +178,7 @@ class RestoredData(BackupCase):
         self.ctl.run(*deploy)
         until(lambda: self.ctl.run("call", "entries.write", "text=good") is not None, self.ctl.text, 30)
         self.ctl.run("deploy", "rm", "journal", "--yes")
+        until(lambda: not (self.db1.home / "services/journal").exists(), self.db1.text, 60)
 
         shutil.copy2(name, unused := name.with_name("gone"))
         unused.write_text("nothing\n")
