@@ -70,6 +70,7 @@ class Confirmation(StandbyCase):
         with fault(self.hub2, "write 0 fail"):
             self.put("not saved")
             self.assertIn(LACKS, status(self.hub))
+            self.assertIn("standby_behind", status(self.hub))
             self.assertEqual(values(self.hub2)["last"], "first")
         self.wait_until_in_step()
         self.hub2.stop()

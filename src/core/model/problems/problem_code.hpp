@@ -84,6 +84,7 @@ enum class ProblemCode : std::uint8_t {
   store_needs_upgrade,
   store_unreachable,
   store_failing,
+  standby_behind,
   store_nearly_full,
   store_full,
   stores_nearly_full,

@@ -1,7 +1,5 @@
 #include "service_store/standby/standby_link.hpp"
 
-#include <fmt/format.h>
-
 #include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 #include "service_store/standby/standby_protocol.hpp"
@@ -171,11 +169,8 @@ std::vector<FeatureProblem> StandbyLink::problems() const {
       alone_because_.empty()
           ? "it is catching up"
           : "this writer continues alone, because the standby has not confirmed them: " + alone_because_;
-  FeatureProblem problem = make_problem(
-      ProblemCode::store_failing, {fmt::format("the standby {} lacks confirmed writes to stores ({}); {}", id,
-                                               names_text({lacking_.begin(), lacking_.end()}), why)});
-  problem.id.caused_by = ProblemCause::missing_coordinators;
-  return {problem};
+  return {
+      make_problem(ProblemCode::standby_behind, {id, names_text({lacking_.begin(), lacking_.end()}), why})};
 }
 
 // ---------------------------------------------------------------- handing over
