@@ -26,8 +26,9 @@ foreach(test ${tests})
     p2p_machines_test(${name} ${test})
   endif()
 endforeach()
-set_tests_properties(machines.application_guide machines.readme PROPERTIES TIMEOUT 1500)   # the first to run makes a larger image
-set_tests_properties(machines.availability machines.availability_fixed machines.emergencies machines.upgrade PROPERTIES TIMEOUT 900)
+set_tests_properties(machines.application_guide machines.readme machines.emergencies machines.emergencies_coordinators
+  PROPERTIES TIMEOUT 1500)   # the first to run makes a larger image
+set_tests_properties(machines.availability machines.availability_fixed machines.upgrade PROPERTIES TIMEOUT 900)
 set_tests_properties(machines.offsite_backups PROPERTIES TIMEOUT 1500)   # it waits for several schedules
 set_tests_properties(machines.ansible PROPERTIES TIMEOUT 1500)   # the longest, with two releases of Ansible
 p2p_long_test(machines.programs.long 3600 ${CMAKE_COMMAND} -E env P2P_TREE=${PROJECT_BINARY_DIR}

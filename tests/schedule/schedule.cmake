@@ -133,7 +133,7 @@ takes(200 machines.going_back machines.quorum machines.reboot machines.ssh_setup
 takes(120 machines.prometheus machines.left_data)
 takes(330 machines.application_guide machines.offsite_backups)
 takes(170 machines.readme)
-takes(400 machines.emergencies)
+takes(400 machines.emergencies machines.emergencies_coordinators)
 takes(40 machines.served_files)
 takes(60 machines.purge machines.watching)
 takes(170 machines.programs)
