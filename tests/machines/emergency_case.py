@@ -122,21 +122,25 @@ class Emergency(MachinesTest):
     def enter(self, stdin="", codes=(0,), instead=None):
         """Enters the next command, which must print what the page shows, or else `instead`.
 
-        One that only shows the cluster's state is repeated until it does."""
+        It is repeated if it only shows the cluster's state, or if it is refused and the page says to repeat it then."""
         self.entered.append(self.waiting.pop(0))
         host, command, shown = self.entered[-1]
         shown = instead or shown
         for example, value in self.values.items():
             command, shown = command.replace(example, value), shown.replace(example, value)
         pattern = ".*".join(r"\s+".join(map(re.escape, part.split())) for part in (shown or "...").split("..."))
+        may_lag = re.search(r"p2p_admin (status( --check)?|coordinators|deploy ls)$", command)
+        refusals = re.findall(r"`([^`]+)`, repeat it", (PAGES / self.page).read_text())
         results = []
 
-        def succeeds():
+        def has_succeeded():
             results.append(ran := self.hosts[host].run(SHELL + command, stdin, code=None, seconds=300))
-            return ran.code in codes and re.fullmatch(pattern, ran.out.strip(), re.DOTALL)
+            if ran.code in codes and re.fullmatch(pattern, ran.out.strip(), re.DOTALL):
+                return True
+            self.assertTrue(may_lag or any(each in ran.out for each in refusals), f"`{command}` should print:\n{shown}")
+            return False
         try:
-            may_lag = re.search(r"p2p_admin (status( --check)?|coordinators|deploy ls)$", command)
-            self.assertTrue(wait_for(command, succeeds, 150) if may_lag else succeeds(), f"`{command}` should print:\n{shown}")
+            wait_for(f"`{command}` to print:\n{shown}", has_succeeded, 150)
         finally:
             print(f"{host}$ {command.strip()}\n{results[-1].out}[{results[-1].code}]" if results else command, flush=True)
         for token in re.findall(r"p2p[jc]1\.[\w.-]+", results[-1].out):
