@@ -26,8 +26,10 @@ foreach(test ${tests})
     p2p_machines_test(${name} ${test})
   endif()
 endforeach()
-set_tests_properties(machines.application_guide machines.readme machines.emergencies machines.emergencies_coordinators
-  PROPERTIES TIMEOUT 1500)   # the first to run makes a larger image
+set(emergencies bad_version coordinator full_disk majority secret worker_disk)
+list(TRANSFORM emergencies PREPEND machines.emergencies_)
+# The first of these to run makes a larger image.
+set_tests_properties(machines.application_guide machines.readme ${emergencies} PROPERTIES TIMEOUT 1500)
 set_tests_properties(machines.availability machines.availability_fixed machines.upgrade PROPERTIES TIMEOUT 900)
 set_tests_properties(machines.offsite_backups PROPERTIES TIMEOUT 1500)   # it waits for several schedules
 set_tests_properties(machines.ansible PROPERTIES TIMEOUT 1500)   # the longest, with two releases of Ansible

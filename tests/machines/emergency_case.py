@@ -23,6 +23,7 @@ port = 8080
 """
 DB = (EXAMPLES / "notes_db/service.toml").read_text()
 PASSWORD = "first-password"
+NIGHTLY = "p2p_admin runbook set nightly --node web-1 --as root --cron '0 3 * * *' -- touch /root/ran"
 IDLE = '[program]\nrun = ["sleep", "infinity"]\n'
 DATA = "/var/lib/p2p_admin-services/{}@8001"
 

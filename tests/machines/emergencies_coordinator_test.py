@@ -1,13 +1,11 @@
-"""Loses coordinators while a database is under writes, follows the pages of docs/emergencies, and counts the rows."""
+"""Follows docs/emergencies/lost-coordinator.md while a database is under writes, and counts its rows."""
 
 import unittest
 
-from emergency_case import ADDRESSES, DATA, DB, IDLE, SHOP, Emergency
+from emergency_case import ADDRESSES, DATA, DB, IDLE, NIGHTLY, SHOP, Emergency, sections
 from testbed.systemd.images import ROOT
 from testbed.systemd.machines import wait_for
 from testbed.systemd.program_guide import blocks, steps
-
-NIGHTLY = "p2p_admin runbook set nightly --node web-1 --as root --cron '0 3 * * *' -- touch /root/ran"
 
 
 class LostCoordinator(Emergency):
@@ -68,11 +66,13 @@ class LostCoordinator(Emergency):
         self.continue_to("setup coordinator")
         self.assertRegex(self.enter(codes=(0, 3), instead="..."), "ctl-1 is running at|does not vote with the others yet")
         self.enter_from_text("ctl-1", "sudo p2p_admin coordinators recover --accept data --yes", codes=(0, 7))
+        self.continue_to("p2p_admin status")
+        self.ledger.await_writes()
+        self.waiting[:0] = sections(self.page)["If a database ran on the coordinator"]
+        restore = self.ledger.interrupt(self.enter)
         self.continue_to("audit acknowledge")
         self.enter_from_text("laptop", "p2p_admin coordinators dismiss")
         self.continue_to()
-        self.ledger.await_writes()
-        restore = self.ledger.interrupt(lambda: self.follow("If a database ran on the coordinator"))
         self.follow("Check that it worked")
         self.ledger.count("the loss of all coordinators", self.hosts["ctl-1"], lost=range(backup, restore), may_fail=True)
         self.laptop.run("p2p_admin run --node ctl-1 --as root -- true")
@@ -134,40 +134,6 @@ class LostCoordinator(Emergency):
         self.assertFalse(spare.succeeds("pgrep -x postgres"))
         self.laptop.run("p2p_admin deploy scale db 2 --healthy-for 0s --accept data:db")
         self.assertTrue(spare.succeeds("pgrep -x postgres"))
-
-
-class LostMajority(Emergency):
-    page = "lost-majority.md"
-
-    def recover(self, lost, last_line=None):
-        self.web, db = self.set_up_cluster("web-1", "db-1", coordinators=[*lost, "ctl-3"])
-        self.start_writes("db-1", client="web-1")
-        self.laptop.run(NIGHTLY)
-        wait_for("the survivor's copy", lambda: "nightly" in self.hosts["ctl-3"].run("p2p_admin runbook ls").out)
-        for name in lost:
-            self.hosts[name].power_off()
-
-        self.open("Procedure")
-        self.enter(codes=(7,), instead=last_line)
-        self.enter(codes=(0, 7))
-        self.continue_to("runbook resume")
-        self.assertIn("paused", self.laptop.run("p2p_admin runbook ls").out)
-        for name in "ctl-1", "ctl-2":
-            self.replace(name)
-        self.continue_to()
-        self.follow("Check that it worked")
-        self.ledger.count(f"the loss of {len(lost)} of {len(lost) + 1} coordinators", db)
-
-    def test_the_survivor_of_three_continues_and_the_new_coordinators_can_replace_it(self):
-        self.recover(["ctl-1", "ctl-2"])
-        self.hosts["ctl-3"].power_off()
-        wait_for("a change without the survivor", lambda: self.laptop.succeeds("p2p_admin user add ann"))
-        self.assertNotIn("paused", self.laptop.run("p2p_admin runbook ls").out)
-        self.laptop.run("p2p_admin run --runbook nightly")
-        self.web.run("test -e /root/ran")
-
-    def test_the_standby_replaces_the_writer_of_two(self):
-        self.recover(["ctl-1"], "...1 of 2 running; changes are refused...")
 
 
 if __name__ == "__main__":
