@@ -78,16 +78,20 @@ Machine& Cluster::add_machine(bool is_coordinator, const Roster& roster) {
       machines_, [&](const auto& each) { return each->is_coordinator == is_coordinator; });
   const std::string id = fmt::format("{}{}", is_coordinator ? 'c' : 'w', earlier + 1);
   Machine& added = *machines_.emplace_back(std::make_unique<Machine>(id, is_coordinator));
-  added.roster = roster;
-  added.is_member = true;
-  members_.push_back(&added);
+  admit(added, roster);
+  return added;
+}
 
-  const StateDir state = StateDir::open(added.state_path()).value();
+void Cluster::admit(Machine& machine, const Roster& roster) {
+  machine.roster = roster;
+  machine.is_member = true;
+  members_.push_back(&machine);
+
+  const StateDir state = StateDir::open(machine.state_path()).value();
   const FileChange format[] = {format_file(std::string(simulated_cluster_id), 1)};
   state.write_together(format).value();
   state.write(format_permit_file, "").value();
   if (options_.permits_databases) state.write(databases_permit_file, "").value();
-  return added;
 }
 
 Machine& Cluster::machine(std::string_view id) const {

@@ -87,6 +87,10 @@ class Cluster {
   [[nodiscard]] bool remove_coordinator(Machine& machine);
   /// `coordinators recover` on a running coordinator. All others are lost.
   void recover(Machine& survivor);
+  /// All coordinators are lost without a backup, and a new machine founds a cluster. The workers stop until they `join` it.
+  void found_anew();
+  /// `setup worker` with a token of the new cluster. The worker keeps all but its state directory, and starts.
+  void join(Machine& worker);
   /// `upgrade finish`.
   void permit_databases();
 
@@ -104,6 +108,7 @@ class Cluster {
 
  private:
   Machine& add_machine(bool is_coordinator, const Roster& roster);
+  void admit(Machine& machine, const Roster& roster);
   void retire(Machine& machine);
   void end_node(Machine& machine, const Disk::Image& left);
   [[nodiscard]] SimLoop& next_loop();

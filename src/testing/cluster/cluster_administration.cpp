@@ -1,5 +1,6 @@
 // Cluster: backups, and changes of the coordinators. Each does to the state what the command of that name does.
 #include <algorithm>
+#include <utility>
 
 #include "state/cluster_keys.hpp"
 #include "state/generation.hpp"
@@ -106,6 +107,23 @@ void Cluster::recover(Machine& survivor) {
   node.adopt_roster({.version = next_roster_version(), .coordinators = {survivor.id}});
   if (was_shared && !node.context.leadership.store().reissue_all())
     history.fail("the tables cannot be issued again");
+}
+
+void Cluster::found_anew() {
+  for (Machine* lost : coordinators()) retire(*lost);
+  for (Machine* worker : members_) crash(*worker);
+  for (Machine* worker : std::exchange(members_, {})) worker->is_member = false;
+  Machine& first = add_machine(true, {});
+  history.note(first.id + " founds a new cluster");
+  first.roster = {.version = next_roster_version(), .coordinators = {first.id}};
+  start(first);
+}
+
+void Cluster::join(Machine& worker) {
+  history.note(worker.id + " joins the new cluster");
+  std::filesystem::remove_all(worker.state_path());
+  admit(worker, coordinators().front()->roster);
+  start(worker);
 }
 
 void Cluster::permit_databases() {

@@ -96,8 +96,7 @@ void Deployer::deploy(const Host& writer, Version version) { deploy(writer, vers
 void Deployer::deploy(const Host& writer, Version version, const Workload& as, const std::string& node) {
   const PackedVersion packed = pack_version(as, world_.runtime, version);
   versions_[packed.hash] = version;
-  const PackageStore packages(writer.node.context.state.directory("packages").value());
-  if (!packages.has(packed.hash)) packages.add(packed.hash, 0, packed.archive, packed.archive.size()).value();
+  writer.upload(packed);
   begin(Kind::deploy, writer, "deploy " + version.script()).version = version;
   if (world_.changing.contains(workload.name)) world_.updating_to[workload.name] = version.number;
   DeploymentRequest request = request_for(packed, as);
@@ -119,7 +118,7 @@ DeploymentRequest Deployer::request_for(const PackedVersion& packed, const Workl
     return request;
   }
   request.copies = WantedCopies{workload.copies};
-  if (!may_use_coordinators_ || workload.is_stateful) request.select.roles = {"worker"};
+  if (!may_use_coordinators_ || workload.keeps_data()) request.select.roles = {"worker"};
   if (replaces_unhealthy_) request.replace_unhealthy = 20s;
   if (as.is_exclusive) request.failover = dice_.pick<std::chrono::seconds>({10s, 20s, 40s});
   return request;

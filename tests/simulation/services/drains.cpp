@@ -11,11 +11,11 @@ constexpr const char* exclusive_service = "cron";
 
 }  // namespace
 
-void Drains::start(Machine& machine) {
+void Drains::start(Machine& machine, Outage outage) {
   const Host* const host = world_.host(machine);
   Site& site = world_.site(machine);
   if (host == nullptr || host->is_draining() || site.has_planned_work) return;
-  const bool keeps_available = world_.cluster.dice.one_in(3);
+  const bool keeps_available = outage == Outage::at_random && world_.cluster.dice.one_in(3);
   world_.history.note("> drain " + machine.id + (keeps_available ? "" : " --accept outage"));
   const bool has_exclusive =
       host->ready_process(exclusive_service) != nullptr && world_.is_calm(exclusive_service);

@@ -7,9 +7,11 @@ namespace p2p::sim {
 
 class Drains {
  public:
+  enum class Outage { at_random, accepted };
+
   explicit Drains(World& world) : world_(world) {}
 
-  void start(Machine& machine);
+  void start(Machine& machine, Outage outage = Outage::at_random);
   void tick();
   /// Forgets all drains, and resumes the machines that respond.
   void resume_all();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "deploy/packages/package_store.hpp"
 #include "leases/leases_feature.hpp"
 #include "tests/simulation/services/rules.hpp"
 #include "vars/vars_feature.hpp"
@@ -78,6 +79,11 @@ void Host::tick() {
   health_.update();
   reboot_->step();
   node.loop.post_after(1s, [this] { tick(); });
+}
+
+void Host::upload(const PackedVersion& packed) const {
+  const PackageStore packages(node.context.state.directory("packages").value());
+  if (!packages.has(packed.hash)) packages.add(packed.hash, 0, packed.archive, packed.archive.size()).value();
 }
 
 const Process* Host::ready_process(const std::string& service) const {

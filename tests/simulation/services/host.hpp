@@ -35,6 +35,7 @@ class Host final : private NotificationSink {
   [[nodiscard]] ClusterVars& vars() const { return *cluster_vars_; }
   [[nodiscard]] Reboot& reboot() const { return *reboot_; }
   [[nodiscard]] const NodeView& view() const { return view_; }
+  void upload(const PackedVersion& packed) const;
 
   /// Whether it refuses calls.
   [[nodiscard]] bool is_drained() const { return is_drained_; }

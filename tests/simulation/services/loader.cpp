@@ -7,6 +7,13 @@
 
 namespace p2p::sim {
 
+ScriptedLoader::ScriptedLoader(World& world, Node& node, ServiceRegistry& registry, std::string services_dir)
+    : world_(world), node_(node), registry_(registry), services_dir_(std::move(services_dir)) {
+  registry_.look_for_data = [this](const std::string& name, Job done) {
+    look_for_data(name, [done = std::move(done)](const Result<DataLook>&) mutable { done(); });
+  };
+}
+
 void ScriptedLoader::scan() {
   if (is_stopped_) return;
   for (const Workload& workload : world_.workloads) look(workload.name);
@@ -20,8 +27,12 @@ void ScriptedLoader::stop() {
 }
 
 void ScriptedLoader::look_for_data(const std::string& name, DataDone done) {
-  node_.loop.post_after(1ms, [path = services_dir_ + ".data/" + name, done = std::move(done)]() mutable {
-    done(DataLook{.has_files = ::access(path.c_str(), F_OK) == 0});
+  const std::chrono::microseconds delay =
+      world_.site(node_.machine).has_slow_disk ? node_.cluster.dice.between(2s, 8s) : 1ms;
+  node_.loop.post_after(delay, [this, name, done = std::move(done)]() mutable {
+    const bool has_files = DataFolders::has_files(node_.machine, name);
+    registry_.note_data(name, has_files);
+    done(DataLook{.has_files = has_files});
   });
 }
 

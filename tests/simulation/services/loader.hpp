@@ -13,8 +13,7 @@ namespace p2p::sim {
 
 class ScriptedLoader final : public ServiceLoader {
  public:
-  ScriptedLoader(World& world, Node& node, ServiceRegistry& registry, std::string services_dir)
-      : world_(world), node_(node), registry_(registry), services_dir_(std::move(services_dir)) {}
+  ScriptedLoader(World& world, Node& node, ServiceRegistry& registry, std::string services_dir);
 
   /// Looks at all folders now, and then twice a second.
   void scan();
@@ -34,7 +33,6 @@ class ScriptedLoader final : public ServiceLoader {
   [[nodiscard]] bool gives_accounts() const override { return false; }
   [[nodiscard]] Result<void> require_own_account(const std::string&) override { return {}; }
   [[nodiscard]] bool first_scan_done() const override { return has_scanned_; }
-  /// A service has data if SERVICES_DIR.data/NAME exists.
   void look_for_data(const std::string& name, DataDone done) override;
 
  private:

@@ -22,18 +22,18 @@
 // is no program even if its version still runs, and a machine that returns without a path to a coordinator starts the version in its
 // folder even if that was rolled back meanwhile.
 //
-// With --stateful as the first argument, it plays stateful_story.hpp instead.
+// With --stateful as the first argument, it plays data_simulation.hpp instead.
 #include <algorithm>
 #include <functional>
 #include <list>
 
 #include "testing/cluster/seeds.hpp"
+#include "tests/simulation/services/data_simulation.hpp"
 #include "tests/simulation/services/deployer.hpp"
 #include "tests/simulation/services/drains.hpp"
 #include "tests/simulation/services/faults.hpp"
 #include "tests/simulation/services/restart_jobs.hpp"
 #include "tests/simulation/services/rules.hpp"
-#include "tests/simulation/services/stateful_story.hpp"
 #include "tests/simulation/services/variable_setter.hpp"
 
 namespace p2p::sim {
@@ -341,7 +341,7 @@ std::vector<std::string> situations(bool with_rare_ones) {
 int main(int count, char** arguments) {
   using namespace p2p::sim;
   if (count > 1 && std::string_view(arguments[1]) == "--stateful")
-    return run_seeds(stateful_simulation(), {arguments + 1, static_cast<std::size_t>(count - 1)});
+    return run_seeds(data_simulation(), {arguments + 1, static_cast<std::size_t>(count - 1)});
   const bool is_long = count == 2 && std::string_view(arguments[1]) == "--long";
   const Simulation simulation{
       .play = [](std::uint64_t seed, History& history) { Story(seed, history).play(); },

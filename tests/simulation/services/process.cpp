@@ -54,11 +54,8 @@ void Process::finish_start(const Value& config) {
   configure(config);
   world_.history.note(title() + " works");
   check_single_start(world_, *this);
-  if (world_.workload(launch.service).is_stateful) {
-    World::write_data(*launch.machine, launch.service);
-    world_.homes.insert(launch.machine->id);
-    world_.accepted_losses.erase(launch.machine->id);
-  }
+  if (world_.workload(launch.service).data != Data::none && world_.data.do_copies_write)
+    world_.data.write(*launch.machine, launch.service);
   state_ = State::working;
   working_since_ = world_.now();
   if (is_ready() && world_.serving(launch.service).size() + 1 >= world_.workload(launch.service).wanted())

@@ -53,17 +53,12 @@ void check_one_stop_at_a_time(World& world, const Process& process) {
 void check_stateful_start(World& world, const Process& process) {
   const Machine& machine = *process.launch.machine;
   const std::string& service = process.launch.service;
+  const Workload& workload = world.workload(service);
+  const bool must_stop_first = workload.data == Data::declared || DataFolders::has_files(machine, service);
   for (const Process* other : other_active_copies(world, process))
-    if (other->launch.machine == &machine)
+    if (must_stop_first && other->launch.machine == &machine)
       world.history.fail(fmt::format("{} starts while {} uses its folder", process.title(), other->title()));
-  if (!world.homes.contains(machine.id)) {
-    if (world.homes.size() >= world.workload(service).wanted())
-      world.history.fail(process.title() + " starts, although its data is elsewhere");
-  } else if (std::filesystem::exists(World::data_file(machine, service))) {
-    world.history.count("a stateful copy started again with its data");
-  } else if (!world.accepted_losses.contains(machine.id)) {
-    world.history.fail(process.title() + " starts with an empty folder, although it had data");
-  }
+  world.data.check_start(machine, workload, process.title());
 }
 
 }  // namespace
@@ -71,7 +66,7 @@ void check_stateful_start(World& world, const Process& process) {
 void check_start(World& world, const Process& process) {
   world.moved_at = world.now();
   check_released(world, process);
-  if (world.workload(process.launch.service).is_stateful) check_stateful_start(world, process);
+  if (world.workload(process.launch.service).keeps_data()) check_stateful_start(world, process);
   if (!process.launch.fence) return;
   for (Process* other : world.processes)
     if (other != &process && other->launch.fence) other->watch();  // a fence acts without delay

@@ -1,16 +1,17 @@
-// The seeds of `p2p_service_simulation --stateful`. One stateful service is updated, rolled back, removed, drained and rebooted
-// amid faults. Then its machine loses its power, its disk, and finally the copy. Besides those of main.cpp, the rules are:
+// The story of a service with files amid random faults, drains, reboots and deployments. Afterwards its machine is off for long,
+// loses its disk, and is replaced. Besides the rules of main.cpp and DataFolders:
 //
 // 1. Two processes never use one data folder.
-// 2. A copy starts only where its data is, or where an administrator has moved it. The former machine never starts it again.
-// 3. A copy that had data starts with an empty folder only after the loss was accepted.
-// 4. A machine that is off with the data, and a copy that lacks its data, are listed as problems.
+// 2. A declared stateful copy waits for a coordinator and for its data. Any other copy starts, and a loss is listed as a problem.
+// 3. The machine from which a copy was moved never starts it again.
 #pragma once
 
-#include "testing/cluster/seeds.hpp"
+#include "testing/cluster/history.hpp"
+#include "tests/simulation/services/versions.hpp"
 
 namespace p2p::sim {
 
-[[nodiscard]] Simulation stateful_simulation();
+void play_stateful_story(std::uint64_t seed, History& history, Data data);
+[[nodiscard]] std::vector<std::string> stateful_story_situations(Data data);
 
 }  // namespace p2p::sim

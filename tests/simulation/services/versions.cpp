@@ -17,7 +17,8 @@ constexpr std::array<std::string_view, 6> behaviour_names{"good",           "sta
 
 std::string service_toml_of(const Workload& workload, const Runtime& runtime, const Version& version) {
   std::string text = workload.stops_first && !runtime.are_programs ? "reload = \"stop-first\"\n" : "";
-  if (workload.is_stateful) text += "stateful = true\n";
+  if (workload.data == Data::declared) text += "stateful = true\n";
+  if (workload.data == Data::disposable) text += "stateful = false\n";
   text += fmt::format("exclusive = {}\n[timeouts]\nstart = \"90s\"\nstop = \"{}s\"\n", workload.is_exclusive,
                       runtime.stop_time.count() + 5);
   text += "[health]\ninterval = \"4s\"\n";
@@ -33,6 +34,11 @@ std::string service_toml_of(const Workload& workload, const Runtime& runtime, co
 }
 
 }  // namespace
+
+std::string Workload::situation(const std::string& text) const {
+  constexpr std::array<std::string_view, 4> kinds{"no files", "stateful", "unstated", "not stateful"};
+  return fmt::format("{}: {}", kinds.at(static_cast<std::size_t>(data)), text);
+}
 
 std::string Version::script() const {
   return fmt::format("{} {}", number, behaviour_names.at(static_cast<std::size_t>(behaviour)));

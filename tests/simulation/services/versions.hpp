@@ -8,6 +8,14 @@
 
 namespace p2p::sim {
 
+/// Whether a service writes files, and what its service.toml says about them.
+enum class Data {
+  none,
+  declared,  ///< stateful = true
+  unstated,
+  disposable  ///< stateful = false
+};
+
 struct Workload {
   std::string name;
   std::size_t copies = 0;  ///< 0: it is deployed to w1 and w2 by name
@@ -15,9 +23,12 @@ struct Workload {
   bool reads_variables = false;
   bool stops_first = false;  ///< as a program, it has a fixed port
   bool has_release = false;  ///< as a program
-  bool is_stateful = false;
+  Data data = Data::none;
 
   [[nodiscard]] std::size_t wanted() const { return copies > 0 ? copies : 2; }
+  [[nodiscard]] bool keeps_data() const { return data == Data::declared || data == Data::unstated; }
+  /// The name under which a situation is counted for this kind of data.
+  [[nodiscard]] std::string situation(const std::string& text) const;
 };
 
 enum class Behaviour { good, starts_slowly, warms_up, fails_to_start, unhealthy, crashes };

@@ -24,6 +24,7 @@ NodeRow SimView::row_of(const ClusterMember& member) const {
           .status = status,
           .state = member.status == MemberStatus::alive ? state : status,
           .metadata = {.protocol_level = protocol_level, .instance = std::string(member.tag("inst"))},
+          .labels = member.labels,
           .is_self = member.is_self};
 }
 

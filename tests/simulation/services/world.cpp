@@ -1,7 +1,6 @@
 #include "tests/simulation/services/world.hpp"
 
 #include <algorithm>
-#include <fstream>
 
 #include "tests/simulation/services/host.hpp"
 
@@ -79,11 +78,6 @@ std::vector<const Process*> World::serving(const std::string& service) {
     if (const Process* const process = running->ready_process(service)) found.push_back(process);
   }
   return found;
-}
-
-void World::write_data(const Machine& machine, const std::string& service) {
-  std::filesystem::create_directories(data_file(machine, service).parent_path());
-  std::ofstream(data_file(machine, service)).flush();
 }
 
 bool World::is_calm(const std::string& service) {

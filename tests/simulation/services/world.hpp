@@ -11,6 +11,7 @@
 
 #include "testing/cluster/cluster.hpp"
 #include "tests/simulation/services/boot_clock.hpp"
+#include "tests/simulation/services/data_folders.hpp"
 #include "tests/simulation/services/versions.hpp"
 
 namespace p2p::sim {
@@ -27,6 +28,7 @@ struct Site {
   Host* host = nullptr;                   ///< null while no node runs
   std::map<std::string, Defect> defects;  ///< by service
   bool is_slow = false;                   ///< in starting services
+  bool has_slow_disk = false;             ///< a look at a data folder takes longer than a plan waits
   Instant back_at{};                      ///< when its node starts again
   bool has_planned_work = false;          ///< a drain, or its turn in a job
   int boots = 0;
@@ -78,12 +80,6 @@ class World {
   /// The ready copies of the service that accept calls, one for each machine.
   [[nodiscard]] std::vector<const Process*> serving(const std::string& service);
 
-  /// It exists if the service has data on the machine.
-  [[nodiscard]] static std::filesystem::path data_file(const Machine& machine, const std::string& service) {
-    return machine.disk.path() / "services.data" / service;
-  }
-  static void write_data(const Machine& machine, const std::string& service);
-
   /// Something has happened on the machine that the cluster needs a moment to notice.
   void disturb(const Machine& machine) { disturbed_at = site(machine).troubled_at = now(); }
   /// Whether the nodes can know which copies of the service are ready, and no administrator is changing it.
@@ -109,9 +105,7 @@ class World {
   /// By service: when a start last gave it all of its copies, perhaps only between two steps.
   std::map<std::string, Instant> complete_at;
   std::string last_lease_holder;
-  /// The machines on which the stateful service has its data, or to which an administrator has moved it.
-  std::set<std::string> homes;
-  std::set<std::string> accepted_losses;  ///< those of them on which it may start with an empty folder
+  DataFolders data{cluster};
 
  private:
   const BootClock boot_clock_{history.clock};
