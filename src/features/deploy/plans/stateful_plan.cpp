@@ -130,15 +130,29 @@ std::vector<std::string> unasked_nodes(const Deployment& current, const Deployme
   return ids;
 }
 
+/// Whether `next` asks for more copies than before, and has no machine for them yet. The writer would place them later, when no
+/// request can accept anything.
+bool adds_unplaced_copies(const Deployment& current, const Deployment& next, const DataSpread& spread) {
+  const std::size_t before = !current.package.empty() && current.has_number() ? current.copies->count : 0;
+  return next.has_number() && !spread.with_data.empty() &&
+         next.copies->count > std::max(before, spread.after.size());
+}
+
+/// Says where `next` would start a copy beside those with data; empty if it would not.
+std::string further_copy_text(const Deployment& current, const Deployment& next, const DataSpread& spread) {
+  if (spread.empty.empty() && !adds_unplaced_copies(current, next, spread)) return {};
+  return fmt::format("{} would start on {} without the data that it has on {}", next.service,
+                     spread.empty.empty() ? "the next free machine" : names_text(spread.empty),
+                     names_text(spread.with_data));
+}
+
 /// Why `next` would lack some of the service's data; empty if it would not.
 std::string missing_data_text(const Deployment& current, const Deployment& next, const FleetNodes& fleet) {
   const DataSpread spread = data_spread(current, next, fleet);
   const std::string& service = next.service;
   if (spread.replaces_data())
     return fmt::format("{} ({})", replaced_data_text(service, spread), replaced_data_advice(current, spread));
-  if (!spread.empty.empty())
-    return fmt::format("{} would start on {} without the data that it has on {}", service,
-                       names_text(spread.empty), names_text(spread.with_data));
+  if (std::string further = further_copy_text(current, next, spread); !further.empty()) return further;
   std::vector<std::string> dropped;
   std::ranges::set_intersection(spread.left, spread.before, std::back_inserter(dropped));
   if (!dropped.empty())
