@@ -423,9 +423,14 @@ std::optional<Risk> empty_copy_risk(const Deployment& current, const Deployment&
 Result<void> check_no_data_is_left(const Deployment& current, const Deployment& next,
                                    const FleetNodes& fleet) {
   const DataSpread spread = data_spread(current, next, fleet);
-  if (!spread.replaces_data()) return {};
-  return fail(
-      refusal_for_data(replaced_data_text(next.service, spread), replaced_data_advice(current, spread)));
+  if (spread.replaces_data())
+    return fail(
+        refusal_for_data(replaced_data_text(next.service, spread), replaced_data_advice(current, spread)));
+  std::string further = further_copy_text(current, next, spread);
+  if (further.empty()) return {};
+  return fail(refusal_for_data(
+      std::move(further),
+      "deploy the files of that version instead; to add the copy, pass --accept data:" + next.service));
 }
 
 void record_planned_data(const Deployment& current, Deployment& next, const FleetNodes& fleet) {

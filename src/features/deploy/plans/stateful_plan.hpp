@@ -34,7 +34,7 @@ void pin_stateful_copies(Deployment& next, const FleetNodes& fleet);
 /// If `next` would serve without some of the service's data, while that exists or may exist on another machine.
 [[nodiscard]] std::optional<Risk> empty_copy_risk(const Deployment& current, const Deployment& next,
                                                   const FleetNodes& fleet);
-/// For rollbacks, which accept no risks: conflict if that data would also stay behind.
+/// For rollbacks, which accept no risks: conflict if a copy would start without that data.
 [[nodiscard]] Result<void> check_no_data_is_left(const Deployment& current, const Deployment& next,
                                                  const FleetNodes& fleet);
 /// Adds to the record of `next` what the machines have reported for its plan.
