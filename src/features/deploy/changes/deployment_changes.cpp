@@ -25,6 +25,7 @@
 #include "deploy/routes/deployment_page.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "model/definition_digest.hpp"
+#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 
 namespace p2p {
@@ -62,6 +63,19 @@ Result<void> check_offered_settings(const DeploymentRequest& request,
   if (!found) return check_service_toml(request.service_toml, request.service, request.file);
   if (!found->text) return fail(found->text.error());
   return check_service_toml(*found->text, request.service, request.file);
+}
+
+/// A node responds within a second, even if its look at the data folder takes longer. Before the first deployment, the
+/// table cannot stand in for that look, so the nodes are asked up to `repeats` more times.
+void ask_for_plan(FleetView& fleet, const std::string& service, int repeats, Job done) {
+  auto next = [&fleet, service, repeats, done = std::move(done)]() mutable {
+    const auto is_looking = [&](const FleetNode& node) {
+      return node.responds() && node.row.level() >= safe_defaults_level && !node.has_files(service);
+    };
+    if (repeats == 0 || std::ranges::none_of(fleet.nodes_for(service), is_looking)) return done();
+    ask_for_plan(fleet, service, repeats - 1, std::move(done));
+  };
+  fleet.ask_all(service, std::move(next), service);
 }
 
 }  // namespace
@@ -154,12 +168,13 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const O
         version, request);
     (*respond)(std::move(page));
   };
-  fleet_.ask_all(
-      request.service,
-      [this, service = request.service, next = std::move(begin)]() mutable {
-        own_reports_.report_one(service, std::move(next));
-      },
-      request.service);
+  constexpr int repeats_for_slow_looks = 4;
+  const Deployment* const known = table_.snapshot().find(request.service);
+  ask_for_plan(fleet_, request.service,
+               known == nullptr || known->was_first_undone() ? repeats_for_slow_looks : 0,
+               [this, service = request.service, next = std::move(begin)]() mutable {
+                 own_reports_.report_one(service, std::move(next));
+               });
 }
 
 void DeploymentChanges::roll_back(const std::string& service, const DeploymentRollback& request,

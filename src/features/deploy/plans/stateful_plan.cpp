@@ -118,15 +118,21 @@ std::string replaced_data_advice(const Deployment& current, const DataSpread& sp
       current.service, spread.empty.front());
 }
 
-/// The machines that may have brought the data of a stateful service from a former cluster, and cannot be asked.
+/// The machines that may have brought the data of a stateful service from a former cluster, and have not said so: they are off, or
+/// have not looked in time. A machine that gets the only copy does not count, since that copy would find its files.
 std::vector<std::string> unasked_nodes(const Deployment& current, const Deployment& next,
                                        const FleetNodes& fleet) {
   std::vector<std::string> ids;
   if (!next.is_stateful() || !current.was_first_undone()) return ids;
-  for (const FleetNode& node : fleet)
-    if (node.is_expected() && !node.responds() && !node.row.is_roaming && !node.has_files(next.service) &&
-        !lists_id(current.data_given_up_on, node.id) && !next.select.matches(node.row))
+  const std::vector<std::string> selected = selected_ids(next, fleet);
+  for (const FleetNode& node : fleet) {
+    // Earlier releases do not look, and a roaming machine is expected to be away.
+    const bool owes_answer = node.responds() ? node.row.level() >= safe_defaults_level
+                                             : node.is_expected() && !node.row.is_roaming;
+    if (owes_answer && !node.has_files(next.service) && !lists_id(current.data_given_up_on, node.id) &&
+        selected != std::vector{node.id})
       ids.push_back(node.id);
+  }
   return ids;
 }
 
