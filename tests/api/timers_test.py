@@ -50,7 +50,7 @@ CPP = """
   }
   SERVICE_METHOD(next, ());
   int next() { return ++last_; }
-  SERVICE_METHOD(count, ());
+  SERVICE_METHOD(count, (), public = true);
   int count() { return ++count_; }
   Value hand_over() override { return count_; }
   void take_over(Value state) override { count_ = state.as_int(); }
@@ -99,7 +99,7 @@ class Timers(NodeCase):
     def test_a_state_is_handed_over_without_any_setting(self):
         for name in "inner", "outer":
             with self.subTest(name):
-                before = self.node.call(f"{name}/count")
+                before = self.node.wait_call(f"{name}/count")
                 self.assertEqual(self.reload(name), 200)
                 self.assertEqual(self.node.call(f"{name}/count"), before + 1)
 

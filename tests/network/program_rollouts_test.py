@@ -69,7 +69,7 @@ class ProgramRollouts(NetworkCase):
         self.assertEqual([event for event, version, _ in self.events("shop") if version == "1"], ["started"] * 2)
         self.assertIn("relay port 18080 already belongs to shop", self.deploy("twin", program_files(web), status=1))
         said = self.deploy("brief", {"service.toml": script("sleep 2; echo no queue; exit 3")}, 1, 7, healthy_for="30s")
-        for text in ("leaves a gap", "empty DATA_DIR", "exited with status 3", "  no queue"):
+        for text in ("leaves a gap", "exited with status 3", "  no queue"):
             self.assertIn(text, said)
 
     def set_password(self, value, status=0):

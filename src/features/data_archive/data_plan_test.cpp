@@ -7,7 +7,7 @@ namespace {
 
 Result<DataPlan> plan_for_db(std::vector<KnownCopy> copies, DataOperation operation,
                              const std::string& node = {}, bool is_stateful = true) {
-  const ServiceCopies db{.service = "db", .copies = std::move(copies), .is_stateful = is_stateful};
+  const ServiceCopies db{.service = "db", .copies = std::move(copies), .is_stateless = !is_stateful};
   return plan_data_transfer({.services = {db}}, {"db", operation, node});
 }
 
@@ -34,7 +34,7 @@ TEST(DataPlan, it_has_a_remedy_only_for_a_copy_that_cannot_become_ready_by_itsel
   EXPECT_EQ(remedy("it is not installed"), "");
 }
 
-TEST(DataPlan, only_a_stateful_copy_moves_to_the_machine_of_a_restore) {
+TEST(DataPlan, only_a_stateless_copy_does_not_move_to_the_machine_of_a_restore) {
   const KnownCopy lost{"db-1", KnownCopy::State::off};
   EXPECT_EQ(plan_for_db({lost}, DataOperation::restore).error().code(), Errc::node_unreachable);
   EXPECT_TRUE(plan_for_db({lost}, DataOperation::restore, "db-2").value().needs_move);

@@ -62,6 +62,7 @@ struct ServiceCopies {
   std::chrono::milliseconds failover = default_failover;
   bool is_stateful = false, is_stateless = false;  ///< what its service.toml states
   std::optional<NodeSelector> runs_on{};           ///< if every machine that matches gets a copy
+  std::set<std::string> matching{};                ///< the nodes that match it now, unless it is stateless
 };
 
 /// The deployed services at one moment.
@@ -119,7 +120,8 @@ struct ServiceLoss {
 /// What is not known about the copies of the services in `losses`.
 [[nodiscard]] std::vector<std::string> doubts_about(const Availability& now,
                                                     const std::vector<ServiceLoss>& losses);
-/// The losses that leave no ready copy alone or prevent replacements, the copies that stay with their data, and the doubts about all losses.
+/// The losses that leave no ready copy alone or prevent replacements, the copies that stay with their data,
+/// and the doubts about all losses.
 [[nodiscard]] std::vector<std::string> availability_warnings(const Availability& now,
                                                              const Disruption& change);
 

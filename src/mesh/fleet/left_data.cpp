@@ -16,7 +16,8 @@ std::vector<std::string> entering_nodes(const ServiceCopies& service, const Disr
   std::vector<std::string> ids;
   if (service.is_stateless || !service.runs_on) return ids;
   for (const auto& [id, row] : change.relabelled)
-    if (service.runs_on->matches(row) && std::ranges::count(service.copies, id, &KnownCopy::node) == 0)
+    if (service.runs_on->matches(row) && !service.matching.contains(id) &&
+        std::ranges::count(service.copies, id, &KnownCopy::node) == 0)
       ids.push_back(id);
   return ids;
 }

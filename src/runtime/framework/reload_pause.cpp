@@ -59,11 +59,10 @@ void ReloadPause::start_after_timers(const std::string& folder, std::uint64_t ca
                         [this, folder, candidate, since] { start_after_timers(folder, candidate, since); });
       return;
     }
-    log_.warn(
-        "Registry",
-        "{}: the old version's timers have not finished within {} s, so the new version starts now and may "
-        "miss what they write; shorten their runs, or set `reload = \"stop-first\"` in service.toml",
-        at->service, running_timer_wait.count());
+    log_.warn("Registry",
+              "{}: the old version's timers have not finished within {} s, so the reload continues without "
+              "them; shorten their runs",
+              at->service, running_timer_wait.count());
   }
   start_candidate_(*at);
 }

@@ -281,8 +281,10 @@ void ServiceRegistry::on_calls_finished(Slot& at) {
 }
 
 void ServiceRegistry::on_paused(Slot& at) {
-  if (at.stops_before(at.candidate->settings())) return halt_running(at);
-  start(at, Activity::starting);
+  if (!at.stops_before(at.candidate->settings())) return start(at, Activity::starting);
+  if (auto failure = lack_of_room_to_start(dependencies_.data_dir(at.service)))
+    return on_initialized(at, std::move(failure));
+  halt_running(at);
 }
 
 /// Rejects every service that is part of a dependency cycle: none of them can start first.
@@ -325,7 +327,8 @@ void ServiceRegistry::start_program(Slot& at) {
   LiveService& next = *at.candidate;
   if (listings_.prepare_endpoints && reads_endpoints(&next)) listings_.prepare_endpoints();
   const bool may_overlap = next.settings().reload == ReloadMode::overlap &&
-                           !next.instance().around_initialize && !at.stops_before(next.settings());
+                           !next.instance().around_initialize && !at.stops_before(next.settings()) &&
+                           (!at.has_data || next.settings().is_stateless);
   if (may_overlap) return start(at, Activity::starting);
   at.activity = Activity::pausing;
   at.step = "stop the previous version";

@@ -298,7 +298,7 @@ constexpr ProblemType all[]{
      .text = "{0} has started without its data: its data folder on {1} was empty; the data is on the former disk or "
          "machine, or in a backup",
      .meaning = "A copy that had data has started with an empty data folder, for example on a replaced disk or machine.",
-     .remedy = "If you need the data, use `p2p_admin service restore`. Otherwise run `p2p_admin service accept-loss`."},
+     .remedy = "Restore an archive from before the loss with `p2p_admin service restore`, or run `p2p_admin service accept-loss`."},
     {.code = data_left_behind, .name = "data_left_behind", .kind = "deployment", .is_of_cluster = true,
      .names = &ProblemScope::service, .subject = "{0} has moved without its data",
      .text = "{0} has moved without its data, which was left on {1}",
@@ -320,8 +320,8 @@ constexpr ProblemType all[]{
      .remedy = "Keep shared files elsewhere, or run one copy. If separate files are intended, set `stateful` to true or false, and deploy again."},
     {.code = data_pinned, .name = "data_pinned", .kind = "deployment", .is_warning = true, .is_of_cluster = true,
      .names = &ProblemScope::service, .subject = "{0} stays with its data",
-     .text = "{0} stays with its data on {1} since the upgrade, so it is neither moved nor replaced, and stops first in an update; "
-         "deploy it again to confirm that, or with `stateful = false` in service.toml if its files are disposable",
+     .text = "{0} stays with its data: since the upgrade, it is neither moved from {1} nor replaced, and stops first in an update; "
+         "set `stateful` in service.toml to true if it needs its files, or to false if they are disposable, and deploy it again",
      .meaning = "A service that release 1.5.0 has deployed has files in its data folder, and does not state `stateful`.",
      .remedy = "Set `stateful` to true or false, and deploy it again."},
     {.code = store_damaged, .name = "store_damaged", .kind = "store", .is_of_cluster = true,

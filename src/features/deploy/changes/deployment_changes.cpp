@@ -386,7 +386,7 @@ std::vector<std::string> DeploymentChanges::warn_of_copies(const Deployment& nex
   std::ranges::move(release_warnings(next, nodes), std::back_inserter(all));
   if (auto data = removed_data_warning(current, next, nodes)) all.push_back(*std::move(data));
   std::ranges::move(stateful_warnings(next), std::back_inserter(all));
-  std::ranges::move(program_warnings(current, next, nodes), std::back_inserter(all));
+  std::ranges::move(program_warnings(next, nodes), std::back_inserter(all));
   std::ranges::move(port_warnings(next, table_.snapshot()), std::back_inserter(all));
   std::ranges::move(proxy_problems(next, nodes), std::back_inserter(all));
   return all;

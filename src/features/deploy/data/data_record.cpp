@@ -132,6 +132,7 @@ void keep_data_record(const Deployment& current, Deployment& next) {
 }
 
 void merge_data_record(const Deployment& other, Deployment& own) {
+  own.is_renewed = own.is_renewed || other.is_renewed;
   for (const auto list : {&Deployment::data_nodes, &Deployment::data_lost_on, &Deployment::data_left_on})
     for (const std::string& id : other.*list) add_sorted_id(own.*list, id);
 }

@@ -175,6 +175,7 @@ TEST_F(DataRecord, fewer_copies_are_named_in_the_plan_but_start_nothing_without_
   tell('b', DataNews::found);
   EXPECT_EQ(removed_data_warning(&db(), plan({"b"}), fleet_), std::nullopt);
   EXPECT_THAT(removed_data_warning(&db(), plan({"a"}), fleet_).value(), HasSubstr("stays behind on b,"));
+  tell('a', DataNews::found);
   deploy({"a"});
   EXPECT_THAT(missed().left_on, IsEmpty());
   deploy({"a", "c"});
@@ -246,6 +247,18 @@ TEST_F(DataRecord, a_plan_that_adds_an_empty_copy_or_drops_one_with_data_is_a_ri
   EXPECT_THAT(risk({"a"}), Optional(HasSubstr("would continue without the data that it has on b")));
   db().stateless_packages = {db().package};
   EXPECT_EQ(risk({"c"}), std::nullopt);
+}
+
+TEST_F(DataRecord, a_copy_does_not_move_back_to_outdated_files_without_a_restore) {
+  for (FleetNode& each : fleet_) each.row.metadata.protocol_level = stateful_level;
+  deploy({"a"});
+  tell('a', DataNews::found);
+  EXPECT_THAT(plan_move(db(), "a", "b", fleet_).error().message(), HasSubstr("on b is empty"));
+  node('a').found_files["db"] = node('b').found_files["db"] = true;
+  commit(plan_move(db(), "a", "b", fleet_).value().next);
+  EXPECT_FALSE(may_miss_data(db()));
+  EXPECT_THAT(plan_move(db(), "b", "a", fleet_).error().message(), HasSubstr("of an earlier copy"));
+  EXPECT_TRUE(plan_move(db(), "b", "a", fleet_, /*after_restore=*/true));
 }
 
 TEST_F(DataRecord, a_first_stateful_deployment_is_a_risk_while_a_machine_cannot_be_asked) {

@@ -11,8 +11,8 @@ namespace {
 constexpr std::chrono::seconds until_read_again{30};
 
 bool lacks_stateless_record(const Deployment& deployment) {
-  return !deployment.is_renewed && !deployment.package.empty() && !deployment.data_nodes.empty() &&
-         !deployment.is_stateful() && !deployment.is_stateless();
+  return !deployment.package.empty() && !deployment.data_nodes.empty() && !deployment.is_stateful() &&
+         !deployment.is_stateless();
 }
 
 }  // namespace

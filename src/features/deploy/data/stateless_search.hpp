@@ -1,5 +1,5 @@
 // StatelessSearch: release 1.5.0 has not recorded which versions have `stateful = false`, so their copies would count as pinned
-// to their files. The writer reads that from the packages of such deployments, and adds it to the table.
+// to their files. The writer reads that from the package of each deployment that seems to be pinned, and adds it to the table.
 //
 // Threads:  the main loop.
 // Lifetime: the constructor's arguments outlive it.

@@ -133,6 +133,7 @@ void Drainer::refuse_calls_after_drain() {
 NodeDrain::DrainStatus Drainer::drain_status() const {
   if (!drain_) return {};
   DrainStatus status = drain_->status();
+  if (drain_->phase() == Drain::Phase::beginning && looked_drain_.lock() != drain_) status.is_asking = true;
   if (const std::string name = drain_->lingering_program(table_.snapshot(), node_.clock.now());
       !name.empty()) {
     status.is_lingering = true;

@@ -70,7 +70,8 @@ void CopyScheduler::add_problems(std::vector<FeatureProblem>& all) const {
     return;  // only the leader has recent reports
   const FleetNodes nodes = fleet_.nodes();
   for (const Deployment& deployment : table_.snapshot().deployments) {
-    if (const std::vector<std::string> absent = absent_holders(deployment, nodes); !absent.empty())
+    if (const std::vector<std::string> absent = absent_holders(deployment, nodes);
+        !absent.empty() && (deployment.is_renewed || deployment.is_stateful() || deployment.has_number()))
       all.push_back(make_problem(ProblemCode::stateful_copy_away, {deployment.service, names_text(absent)}));
     if (const std::string text = placer_.shortfall(deployment, nodes, node_.clock.now()); !text.empty())
       all.push_back(make_problem(ProblemCode::copies_missing, {deployment.service, text}));

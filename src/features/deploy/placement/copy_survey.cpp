@@ -95,6 +95,8 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
     service.outlives_nodes = outlives_nodes(deployment, fleet);
     for (const FleetNode& node : fleet) {
       const bool is_unlisted = must_be_direct && node.row.dials_out;
+      if (service.runs_on && !service.is_stateless && service.runs_on->matches(node.row))
+        service.matching.insert(node.id);
       if (holds_copy(deployment, node)) {
         service.copies.push_back(known_copy(deployment, node, fresh_from));
         service.copies.back().is_unlisted = is_unlisted;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "deploy/plans/program_plan.hpp"
+#include "deploy/plans/stateful_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
 #include "model/value_text.hpp"
 
@@ -82,23 +83,6 @@ void limit_ailing(std::vector<CopySite>& sites) {
       sites, [](const CopySite& site) { return site.state == leaving || site.state == deselected; });
   for (CopySite& site : sites)
     if (site.state == ailing && std::exchange(is_busy, true)) site.state = unready;
-}
-
-/// With `--copies all`, a machine that begins to match gets a copy. It must not take over from the only ones that have data:
-///
-///  1. The database runs on all machines with the label db, which is only db-1. That machine fails.
-///  2. db-2 joins with the same label. Its copy would serve an empty database.
-///  3. So it gets none, until db-1 returns, or an administrator restores a backup or accepts the loss.
-bool awaits_data_holders(const Deployment& deployment, const FleetNodes& fleet) {
-  if (deployment.has_number() || deployment.is_stateless()) return false;
-  bool is_away = false;
-  for (const std::string& id : deployment.select.exact_ids()) {
-    const FleetNode* const node = find_node(fleet, id);
-    if (node != nullptr ? !node->has_data(deployment) : !deployment.had_data_on(id)) continue;
-    if (node != nullptr && node->responds()) return false;
-    is_away = true;
-  }
-  return is_away;
 }
 
 /// The copies of a stateful service stay where they are, whatever happens to them or to their machines. Only those that have
@@ -305,7 +289,8 @@ CopyWatch::Sites CopyWatch::held_sites(const Deployment& deployment, const std::
     const FleetNode unknown{.id = id}, *const known = find_node(fleet, id);
     const FleetNode& node = known != nullptr ? *known : unknown;
     State state = judge(deployment, node, fleet, now);
-    const bool is_pinned = node.pins(deployment);
+    // What a replacement leaves behind when it fails to start, such as a lock file, is no data.
+    const bool is_pinned = node.pins(deployment) && !held_.at(id).is_untried;
     if (is_pinned) state = std::min(state, State::unready);
     if (state == State::lost && (known == nullptr || !node.is_expected())) continue;
     sites.push_back(CopySite::of(node, deployment.service, state));
@@ -355,7 +340,8 @@ void CopyWatch::judge_replacements(const Deployment& deployment, Sites& sites, I
     CopySite& site = *at->second;
     const Held& held = held_.at(site.id);
     site.is_replacement = true;
-    if (must_be_ready && !site.is_pinned && (site.state == State::unready || site.state == State::ailing) &&
+    if (!site.is_ready) site.is_pinned = false;
+    if (must_be_ready && (site.state == State::unready || site.state == State::ailing) &&
         held.readiness != Readiness::disabled && held.readiness != Readiness::on_hold)
       site.state = now - held.since >= longest_failure ? State::failed : State::starting;
   }

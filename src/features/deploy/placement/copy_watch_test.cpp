@@ -154,6 +154,18 @@ TEST_F(KeptCopies, a_move_ends_when_the_copy_writes_its_first_file) {
   EXPECT_EQ(after(60), "1---");
 }
 
+TEST_F(KeptCopies, a_replacement_that_fails_and_leaves_a_file_does_not_evict_the_working_copy) {
+  start(1);
+  broken_ = "bcd";
+  for (const char id : {'b', 'c', 'd'}) node(id).reports["web"].has_data = true;
+  node('a').drain = DrainStage::leaving;
+  for (int second = 0; second < 300; ++second) {
+    after(1);
+    ASSERT_TRUE(web().epochs.contains("a")) << second;
+    ASSERT_NE(web().move_of("a"), CopyMove::replaced) << second;
+  }
+}
+
 TEST_F(KeptCopies, no_new_machine_takes_over_while_all_data_is_away) {
   for (const char id : {'b', 'c', 'd'}) node(id).row.labels = {};
   start("all");

@@ -94,7 +94,8 @@ CopySite CopySite::of(const FleetNode& node, const std::string& service, State s
           .load = node.copies};
 }
 
-/// Copies with data come first, the older ones before their replacements. Nodes that hold a working copy follow, so nothing moves without a reason. Among free nodes, the first difference decides:
+/// Copies with data come first, the older ones before their replacements. Nodes that hold a working copy follow, so nothing moves
+/// without a reason. Among free nodes, the first difference decides:
 ///
 ///  1. It lacks fewer of the service's variables.
 ///  2. The service has not failed there, or has failed longer ago.

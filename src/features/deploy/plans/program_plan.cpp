@@ -81,32 +81,21 @@ std::vector<std::string> proxy_problems(const Deployment& deployment, const Flee
   return problems;
 }
 
-std::vector<std::string> program_warnings(const Deployment* current, const Deployment& next,
-                                          const FleetNodes& fleet) {
+std::vector<std::string> program_warnings(const Deployment& next, const FleetNodes& fleet) {
   const auto found = next.programs.find(next.rollout.package);
   if (found == next.programs.end() || next.rollout.is_rolling_back) return {};
   const ProgramFacts& program = found->second;
   std::vector<std::string> warnings, unlisted;
-  std::size_t holders = 0, candidates = 0;
   for (const FleetNode& node : fleet) {
     if (!node.is_expected() || (!next.candidates().matches(node.row) && !next.is_placed_on(node.row)))
       continue;
-    ++candidates;
-    if (next.is_placed_on(node.row)) ++holders;
     if (node.row.dials_out && program.has_port) unlisted.push_back(node.id);
   }
-  const bool is_first = current == nullptr || current->package.empty();
   if (!unlisted.empty())
     warnings.push_back(
         fmt::format("{}: copies on machines that dial out ({}) are never listed as endpoints{}", next.service,
                     names_text(unlisted),
                     next.has_number() && needs_direct_nodes(next, fleet) ? ", so none is placed there" : ""));
-  if (next.has_number() && !next.is_stateful() && candidates > holders &&
-      (is_first || !current->has_number()))
-    warnings.push_back(
-        next.service +
-        ": a copy that moves to another machine starts with an empty DATA_DIR; if it keeps data "
-        "there, select only its machines with --node");
   return warnings;
 }
 

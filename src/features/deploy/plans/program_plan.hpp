@@ -23,7 +23,6 @@ void forget_unused_programs(Deployment& next);
 [[nodiscard]] std::vector<std::string> proxy_problems(const Deployment& deployment, const FleetNodes& fleet);
 
 /// `current` may be null.
-[[nodiscard]] std::vector<std::string> program_warnings(const Deployment* current, const Deployment& next,
-                                                        const FleetNodes& fleet);
+[[nodiscard]] std::vector<std::string> program_warnings(const Deployment& next, const FleetNodes& fleet);
 
 }  // namespace p2p

@@ -151,8 +151,7 @@ TEST_F(DeployedPrograms, older_nodes_and_those_that_dial_out_neither_get_nor_rep
   fleet_[0].row.dials_out = true;
   fleet_[1].row.metadata.protocol_level = programs_level - 1;
   EXPECT_EQ(run(plan('1', "port = 'auto'", 1)), "--1");
-  EXPECT_THAT(program_warnings(nullptr, web(), fleet_),
-              testing::Contains(testing::HasSubstr("dial out (a)")));
+  EXPECT_THAT(program_warnings(web(), fleet_), testing::Contains(testing::HasSubstr("dial out (a)")));
   EXPECT_TRUE(losses_of(survey(), {.drained = {"c"}}).at(0).is_outage());
   EXPECT_EQ(run(plan('1', "port = 'auto'", 0)), "1-1 1-1");
   EXPECT_TRUE(losses_of(survey(), {.drained = {"c"}}).at(0).is_outage());

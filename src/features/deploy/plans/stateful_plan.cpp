@@ -152,6 +152,15 @@ std::string further_copy_text(const Deployment& current, const Deployment& next,
                      names_text(spread.with_data));
 }
 
+/// Says where `next` would remove a copy with data; empty if it would not.
+std::string dropped_copy_text(const Deployment& next, const DataSpread& spread) {
+  std::vector<std::string> dropped;
+  std::ranges::set_intersection(spread.left, spread.before, std::back_inserter(dropped));
+  if (dropped.empty()) return {};
+  return fmt::format("{} would continue without the data that it has on {}", next.service,
+                     names_text(dropped));
+}
+
 /// Why `next` would lack some of the service's data; empty if it would not.
 std::string missing_data_text(const Deployment& current, const Deployment& next, const FleetNodes& fleet) {
   const DataSpread spread = data_spread(current, next, fleet);
@@ -159,10 +168,7 @@ std::string missing_data_text(const Deployment& current, const Deployment& next,
   if (spread.replaces_data())
     return fmt::format("{} ({})", replaced_data_text(service, spread), replaced_data_advice(current, spread));
   if (std::string further = further_copy_text(current, next, spread); !further.empty()) return further;
-  std::vector<std::string> dropped;
-  std::ranges::set_intersection(spread.left, spread.before, std::back_inserter(dropped));
-  if (!dropped.empty())
-    return fmt::format("{} would continue without the data that it has on {}", service, names_text(dropped));
+  if (std::string dropped = dropped_copy_text(next, spread); !dropped.empty()) return dropped;
   const std::vector<std::string> unasked = unasked_nodes(current, next, fleet);
   if (unasked.empty() || !spread.with_data.empty()) return {};
   return fmt::format("{} would start with an empty folder, and {} cannot be asked whether it has data there",
@@ -298,10 +304,17 @@ std::vector<std::string> move_warnings(const Deployment& next, const std::string
 Result<CopyChange> plan_move_to_files(const Deployment& current, const std::string& from,
                                       const std::string& to, const FleetNodes& fleet, bool after_restore) {
   const std::string& service = current.service;
-  if (!after_restore && find_node(fleet, to)->has_files(service) != true)
+  const bool is_empty = find_node(fleet, to)->has_files(service) != true;
+  const bool is_outdated = is_pinned_on(current, fleet, from) && !lists_id(current.data_lost_on, from) &&
+                           (current.had_data_on(to) || lists_id(current.data_given_up_on, to));
+  if (!after_restore && (is_empty || is_outdated))
     return fail(refusal_for_data(
-        fmt::format("{}: its data folder on {} is empty, so its copy would start there without data", service,
-                    to),
+        is_empty
+            ? fmt::format("{}: its data folder on {} is empty, so its copy would start there without data",
+                          service, to)
+            : fmt::format(
+                  "{}: the files on {} are those of an earlier copy, and lack what it has written on {}",
+                  service, to, from),
         fmt::format(
             "restore a backup there, which also moves the copy: p2p_admin service restore {} FILE --node {}",
             service, to)));
@@ -312,6 +325,9 @@ Result<CopyChange> plan_move_to_files(const Deployment& current, const std::stri
   forget_data(next, to);
   record_data(next, to, false);
   std::vector<std::string> warnings = move_warnings(next, from, to, fleet, after_restore);
+  if (!after_restore)
+    warnings.front() = fmt::format(
+        "{}: no data is copied from {}; the files that are on {} count as its data", service, from, to);
   return CopyChange{std::move(next), std::move(warnings)};
 }
 
@@ -372,8 +388,7 @@ std::vector<CopySite> sites_with_data(const Deployment& current, const Deploymen
                                       const FleetNodes& fleet) {
   using State = CopySite::State;
   const bool is_stateful = current.is_stateful() || next.is_stateful();
-  // A rollback's row learns of its version's settings only later.
-  if (!is_stateful && (next.is_stateless() || lists_id(current.stateless_packages, next.package))) return {};
+  if (!is_stateful && next.is_stateless()) return {};
   std::vector<std::string> holders = present_holders(current, fleet);
   const std::vector<std::string> with_data = nodes_with_live_data(current, fleet);
   if (!is_stateful) std::erase_if(holders, [&](const std::string& id) { return !lists_id(with_data, id); });
@@ -432,11 +447,14 @@ Result<void> check_no_data_is_left(const Deployment& current, const Deployment& 
   if (spread.replaces_data())
     return fail(
         refusal_for_data(replaced_data_text(next.service, spread), replaced_data_advice(current, spread)));
-  std::string further = further_copy_text(current, next, spread);
-  if (further.empty()) return {};
+  std::string text = further_copy_text(current, next, spread);
+  // Whoever ends a canary has asked for its removal.
+  if (text.empty() && current.canaries.empty()) text = dropped_copy_text(next, spread);
+  if (text.empty()) return {};
   return fail(refusal_for_data(
-      std::move(further),
-      "deploy the files of that version instead; to add the copy, pass --accept data:" + next.service));
+      std::move(text),
+      "deploy the files of that version instead; to change its machines too, pass --accept data:" +
+          next.service));
 }
 
 void record_planned_data(const Deployment& current, Deployment& next, const FleetNodes& fleet) {
@@ -546,9 +564,29 @@ Result<CopyChange> plan_move(const Deployment& current, std::string from, const 
   return CopyChange{std::move(next), std::move(warnings)};
 }
 
+/// With `--copies all`, a machine that begins to match gets a copy. It must not take over from the only ones that have data:
+///
+///  1. The database runs on all machines with the label db, which is only db-1. That machine fails.
+///  2. db-2 joins with the same label. Its copy would serve an empty database.
+///  3. So it gets none, until db-1 returns, or an administrator restores a backup or accepts the loss.
+bool awaits_data_holders(const Deployment& deployment, const FleetNodes& fleet) {
+  if (deployment.has_number() || deployment.is_stateless()) return false;
+  bool is_away = false;
+  for (const std::string& id : deployment.select.exact_ids()) {
+    const FleetNode* const node = find_node(fleet, id);
+    if (node != nullptr ? !node->has_data(deployment) : !deployment.had_data_on(id)) continue;
+    if (node != nullptr && node->responds()) return false;
+    is_away = true;
+  }
+  return is_away;
+}
+
 std::vector<std::string> absent_holders(const Deployment& deployment, const FleetNodes& fleet) {
   if (!deployment.is_stateful() && (!deployment.copies || deployment.data_nodes.empty())) return {};
   std::vector<std::string> ids = selected_ids(deployment, fleet);
+  // With a copy on every machine, none takes the place of another.
+  if (!deployment.is_stateful() && !deployment.has_number() && !awaits_data_holders(deployment, fleet))
+    return {};
   // Nothing waits for a forgotten machine that had no data and takes no other machine's place.
   std::erase_if(ids, [&](const std::string& id) {
     return is_present(fleet, id) || !is_pinned_on(deployment, fleet, id) ||

@@ -34,7 +34,7 @@ void pin_stateful_copies(Deployment& next, const FleetNodes& fleet);
 /// If `next` would serve without some of the service's data, while that exists or may exist on another machine.
 [[nodiscard]] std::optional<Risk> empty_copy_risk(const Deployment& current, const Deployment& next,
                                                   const FleetNodes& fleet);
-/// For rollbacks, which accept no risks: conflict if a copy would start without that data.
+/// For rollbacks, which accept no risks: conflict if a copy would start without that data, or one with data would be removed.
 [[nodiscard]] Result<void> check_no_data_is_left(const Deployment& current, const Deployment& next,
                                                  const FleetNodes& fleet);
 /// Adds to the record of `next` what the machines have reported for its plan.
@@ -55,6 +55,8 @@ struct CopyChange {
 [[nodiscard]] Result<CopyChange> plan_move(const Deployment& current, std::string from, const std::string& to,
                                            const FleetNodes& fleet, bool after_restore = false);
 
+/// Whether a service with `--copies all` gets no further copy, because all machines with its data are away.
+[[nodiscard]] bool awaits_data_holders(const Deployment& deployment, const FleetNodes& fleet);
 /// The nodes that hold a pinned copy, and are off or forgotten.
 [[nodiscard]] std::vector<std::string> absent_holders(const Deployment& deployment, const FleetNodes& fleet);
 

@@ -178,7 +178,7 @@ bool Deployment::is_stateless() const {
 /// A copy may write its first file only when it stops:
 ///
 ///  1. web-1 is drained while its data folder is empty, and its copy begins to move.
-///  2. If it has files before a replacement serves, it stays. So does an exclusive copy, whose successor has not started yet.
+///  2. If it reports files before a replacement serves, it stays. An exclusive copy has no replacement until it has left.
 ///  3. Otherwise the replacement may have confirmed work already. The copy leaves, and its files count as left behind.
 bool Deployment::is_pinned_on(std::string_view node, bool has_data) const {
   if (is_stateful()) return true;
