@@ -219,7 +219,7 @@ class Deployments(AdviceCase):
     def test_data_left_behind_ends_when_the_copy_returns_or_the_loss_is_accepted(self):
         folder, data = self.deploy_with_data("roamer")
         for node in "web2", "web1", "web2":
-            self.ctl.run("deploy", folder, "--node", node, "--accept", "removal", "--healthy-for", "0s")
+            self.ctl.run("deploy", folder, "--node", node, "--accept", "removal,data", "--healthy-for", "0s")
             if node == "web1":
                 self.assert_ended("roamer")
             else:

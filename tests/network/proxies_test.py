@@ -19,7 +19,8 @@ from testbed.wire import LOOP, until
 LINGER = 2
 SHOP = f'port = "auto"\ncheck = "/health"\nlinger = "{LINGER}s"\nrelay = 18080'
 NGINX, RELAY = f"http://{LOOP}:8080", f"http://{LOOP}:18080"
-EDGE = {"service.toml": 'program = { run = ["sh", "start.sh"], endpoints_signal = "SIGHUP", linger = 0 }', "start.sh": """
+EDGE = {"service.toml": 'stateful = false\nprogram = { run = ["sh", "start.sh"], endpoints_signal = "SIGHUP", linger = 0 }',
+        "start.sh": """
 cat >"$DATA_DIR/nginx.conf" <<END
 daemon off; pid nginx.pid; error_log stderr; events {}
 http {

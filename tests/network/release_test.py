@@ -229,7 +229,7 @@ class ReleaseCommands(NetworkCase):
     def test_it_does_not_fill_the_folder_of_a_stateful_copy_that_has_lost_its_data(self):
         def deploy(version, status):
             settings = self.write(version, "pathlib.Path(os.environ['DATA_DIR'], 'tables').touch()") / "service.toml"
-            settings.write_text("stateful = true\n" + settings.read_text())
+            settings.write_text(settings.read_text().replace("stateful = false", "stateful = true"))
             return self.deploy(where=("--node", "web1"), status=status)
 
         web1 = self.workers[0]

@@ -221,7 +221,7 @@ class ClusterFile(MarkingCase):
         self.matches(text)
         self.assertEqual(self.exported()["runbooks"]["dump"]["job"]["in"], "blog")
         for node in "web2", "web1":
-            deploy(self.hub, "blog", node, options=("--accept", "removal"))
+            deploy(self.hub, "blog", node, options=("--accept", "removal,data"))
             self.assertEqual(self.hub.run("run", "--runbook", "dump"), f"{node} | done\n")
             self.assertIn(node, self.marked("dump", "blog"))
 

@@ -11,7 +11,7 @@ from testbed.network.store_kit import call_directly
 from testbed.wire import until
 
 WORKERS = ("web1", "web2")
-SETTINGS = 'restart.if_unhealthy_for = "1s"\nhealth.interval = "200ms"\n'
+SETTINGS = 'stateful = false\nrestart.if_unhealthy_for = "1s"\nhealth.interval = "200ms"\n'
 SERVICE = """import os
 from service_framework import BaseService, service_method
 

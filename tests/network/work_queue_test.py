@@ -62,7 +62,7 @@ class WorkQueue(QuorumCase):
     def deploy(self):
         (source := self.hub.home / "work_queue").mkdir()
         (source / "main.py").write_text(TRACED)
-        (source / "service.toml").write_text(f"config = {{ workers = {WORKERS // 4}, claim_seconds = 10 }}")
+        (source / "service.toml").write_text(f"stateful = false\nconfig = {{ workers = {WORKERS // 4}, claim_seconds = 10 }}")
         self.hub.run("deploy", source, "--node", "*", "--yes", "--healthy-for", "0s")
         self.folders = {machine: pathlib.Path(call(machine, "folder")) for machine in self.hubs + self.workers}
         self.assertEqual(len(set(self.folders.values())), 4)

@@ -32,7 +32,7 @@ class Applications(NetworkCase):
         self.ctl.wait_nodes("ctl", "web")
         self.ctl.program = NEW  # from now on, only its command line
         self.mark = self.web.home / "ran"
-        deployed = self.deploy(program_files(PROGRAM))
+        deployed = self.deploy(program_files(PROGRAM, is_stateless=False))
         self.assertEqual(deployed.returncode, 0, deployed)
         self.installed = self.settings()
 
@@ -52,7 +52,7 @@ class Applications(NetworkCase):
     def assert_new_keys_are_refused(self):
         package = self.package()
         for files in (program_files(PROGRAM, top="stateful = true"),
-                      program_files(PROGRAM + f'release = ["touch", "{self.mark}"]')):
+                      program_files(PROGRAM + f'release = ["touch", "{self.mark}"]', is_stateless=False)):
             with self.subTest(settings=files["service.toml"]):
                 self.assert_refused(self.deploy(files))
                 self.assertEqual((self.package(), self.settings()), (package, self.installed))
@@ -71,7 +71,7 @@ class Applications(NetworkCase):
         self.assert_refused(self.ctl.ran("service", "restore", "shop", archive, "--yes"))
 
     def deploy_worker(self):
-        files = program_files(PROGRAM) | {"worker.toml": self.installed + "# the worker\n"}
+        files = program_files(PROGRAM, is_stateless=False) | {"worker.toml": self.installed + "# the worker\n"}
         return self.deploy(files, "--name", "worker", "--file", "worker.toml")
 
     def test_an_old_worker_gets_nothing_that_it_would_ignore(self):
@@ -104,7 +104,7 @@ class Applications(NetworkCase):
             self.ctl.wait_nodes("ctl", "web")
             self.ctl.program = NEW
             if program == OLD:
-                deployed = self.deploy(program_files(PROGRAM, version=2))
+                deployed = self.deploy(program_files(PROGRAM, is_stateless=False, version=2))
                 self.assertEqual(deployed.returncode, 0, deployed)
         self.assertEqual([(row["package"], row["outcome"]) for row in self.ctl.json("deploy", "ls", "shop")["recent"]],
                          [(self.package(), "done"), (first, "done")])
@@ -119,13 +119,13 @@ class Applications(NetworkCase):
         self.ctl.start("coordinator")
         self.ctl.wait_nodes("ctl", "web")
         self.assertEqual(self.package(), package)
-        deployed = self.deploy(program_files(PROGRAM, version=2))
+        deployed = self.deploy(program_files(PROGRAM, is_stateless=False, version=2))
         self.assertEqual(deployed.returncode, 0, deployed)
 
     def deploy_large(self, version):
         """Returns what the command has printed, once the worker has exactly these bytes."""
         data = random.Random(1).randbytes(3_000_000).hex() + version
-        ran = self.deploy(program_files(PROGRAM) | {"data": data})
+        ran = self.deploy(program_files(PROGRAM, is_stateless=False) | {"data": data})
         self.assertEqual(ran.returncode, 0, ran)
         self.assertTrue((self.web.home / "services/shop/data").read_text() == data)
         return ran.stderr

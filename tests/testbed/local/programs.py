@@ -25,8 +25,12 @@ WEB_PROGRAM = Path(__file__).with_name("web_program.py").read_text()
 WEB = 'port = "auto"\ncheck = "/health"\nlinger = "1s"\n'
 
 
-def program_files(program=WEB, top="", arguments=(), **options):
-    """`program` follows `run` in service.toml, and `top` precedes [program]. `options` are those of web_program.py."""
+def program_files(program=WEB, top="", arguments=(), is_stateless=True, **options):
+    """`program` follows `run` in service.toml, and `top` precedes [program]. `options` are those of web_program.py.
+
+    The program keeps a log in its data folder. `is_stateless` says that this is no data, unless `top` states `stateful`."""
+    if is_stateless and "stateful" not in top:
+        top = "stateful = false\n" + top
     flags = [f"--{name.replace('_', '-')}={value}" for name, value in options.items()]
     run = json.dumps(["python3", "web.py", *flags, *arguments])
     return {"service.toml": f"{top}\n[program]\nrun = {run}\n{program}\n", "web.py": WEB_PROGRAM}
