@@ -272,6 +272,9 @@ Value warn_of_lost_accounts(CliContext& cli, const backup::Written& written) {
 
 std::string_view verdict_of(const BackupResult& result, bool is_piped) {
   if (!result.is_complete()) return "incomplete; see the warnings above";
+  if (!result.written.changed_files.empty() && !is_piped)
+    return "readable, but the files that changed meanwhile may be unusable; save their services with "
+           "'p2p_admin service backup'";
   return is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
                   : "verified";
 }
