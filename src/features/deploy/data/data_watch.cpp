@@ -4,6 +4,10 @@
 #include <filesystem>
 #include <utility>
 
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/files/staged_file.hpp"
 #include "framework/service_registry.hpp"
 #include "model/method_path.hpp"
 
@@ -130,15 +134,16 @@ void DataWatch::look(const std::string& service, Folder& folder) {
 ///  3. A new disk would lack the mark too. So the copy has lost nothing if the mark is there.
 void DataWatch::note_emptying(const std::string& service, Folder& folder, bool has_files) {
   const std::filesystem::path mark = node_.state.path() / node_.home / "emptied" / service;
-  std::error_code error;
   if (has_files) {
-    std::filesystem::remove(mark, error);
+    ::unlink(mark.c_str());
   } else if (folder.changed_at == Instant{}) {
-    folder.had_files = folder.had_files || (!folder.is_stateful && std::filesystem::exists(mark, error));
+    folder.had_files = folder.had_files || (!folder.is_stateful && ::access(mark.c_str(), F_OK) == 0);
   } else if (folder.has_files == true && !folder.is_stateful && is_running(service)) {
-    std::filesystem::create_directories(mark, error);
+    ::mkdir(mark.parent_path().c_str(), S_IRWXU);  // the write reports a failure
+    if (const Result<void> written = write_atomically(mark, "", {.is_durable = false}); !written)
+      node_.log.warn("Deploy", "{}: cannot record that it has emptied its folder: {}", service,
+                     written.error().message());
   }
-  if (error) node_.log.warn("Deploy", "{}: {}", mark.string(), error.message());
 }
 
 void DataWatch::take(const std::string& service, Folder& folder,
