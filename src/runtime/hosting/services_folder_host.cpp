@@ -189,6 +189,11 @@ std::shared_ptr<void> ServicesFolder::start_process(const std::string& name, std
   log_.info("Hosting", "starting the process of {}{}", name,
             waiting > 0 ? "; " + std::to_string(waiting) + " more waiting" : "");
   auto orders = launcher_for(name, result, std::move(fence));
+  if (!result.copy && !result.account.own && !result.settings.process.manual && result.staged_library.empty())
+    log_.warn("Hosting",
+              "{}: its code could not be saved in the state directory, so it cannot be started again if an "
+              "update fails",
+              name);
   if (const auto copy = std::exchange(result.copy, nullptr)) log_left_out(log_, name, copy->left_out());
   if (result.account.own) log_left_out(log_, name, result.account.own->left_out);
   const std::string content = result.content;

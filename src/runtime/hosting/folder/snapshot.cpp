@@ -113,6 +113,7 @@ HostingResult<Snapshot> Snapshot::of_sources(const std::string& services_folder,
 
 HostingResult<Snapshot> Snapshot::of_file(const std::string& services_folder, const FolderListing& listing,
                                           const std::string& file, Snapshot files_so_far, std::size_t limit) {
+  if (files_so_far.find(listing.name + '/' + file) != nullptr) return files_so_far;
   const UniqueFd services = open_folder(services_folder);
   if (auto done = files_so_far.read(services, services_folder, listing.name + '/' + file, limit); !done)
     return failed_step(std::move(done.error()));
