@@ -255,7 +255,9 @@ TEST_F(DataRecord, a_copy_does_not_move_back_to_outdated_files_without_a_restore
   tell('a', DataNews::found);
   EXPECT_THAT(plan_move(db(), "a", "b", fleet_).error().message(), HasSubstr("on b is empty"));
   node('a').found_files["db"] = node('b').found_files["db"] = true;
+  db().rollout.status = RolloutStatus::rolled_back;
   commit(plan_move(db(), "a", "b", fleet_).value().next);
+  EXPECT_EQ(node('a').wanted(db()).kind, Wanted::Kind::nothing);
   EXPECT_FALSE(may_miss_data(db()));
   EXPECT_THAT(plan_move(db(), "b", "a", fleet_).error().message(), HasSubstr("of an earlier copy"));
   EXPECT_TRUE(plan_move(db(), "b", "a", fleet_, /*after_restore=*/true));

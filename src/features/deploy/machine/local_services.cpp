@@ -140,9 +140,9 @@ void LocalServices::stop_if_replaced(const Deployment& deployment, const Wanted&
                                                               : slot->lease == ServiceSlot::Lease::elsewhere);
   const bool is_moving_away = deployment.move_of(node_.facts.node_id) == CopyMove::stopping;
   const bool is_replaced =
-      is_moving_away ||
-      (wanted.kind == Wanted::Kind::nothing && needs_no_lease &&
-       (deployment.copies || is_program || deployment.is_stateful() || stopped_.contains(name)));
+      is_moving_away || (wanted.kind == Wanted::Kind::nothing && needs_no_lease &&
+                         (deployment.copies || is_program || !deployment.data_nodes.empty() ||
+                          deployment.is_stateful() || stopped_.contains(name)));
   if (!is_replaced && stopped_.erase(name) > 0) node_.loader.force_load(name);
   if (!is_replaced || slot->status != ServiceStatus::running || !slot->is_idle() ||
       node_.loader.is_busy(name))

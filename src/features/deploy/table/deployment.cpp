@@ -38,6 +38,12 @@ std::string content_of_deployment(const Value& row) {
   return json::dump(Value(std::move(content)));
 }
 
+/// A copy that is not stateful leaves no entry in `moved_from`, but its move gives up the files that it leaves.
+bool has_lost_its_place(const Deployment& deployment, const NodeRow& node) {
+  return !deployment.package.empty() && std::ranges::count(deployment.data_given_up_on, node.id) > 0 &&
+         !deployment.is_placed_on(node) && !deployment.is_first_unfinished();
+}
+
 }  // namespace
 
 const RolloutNode* Rollout::find(std::string_view node) const noexcept {
@@ -332,7 +338,9 @@ std::vector<std::string> DeploymentTable::skipped_packages() const {
 }
 
 Wanted wanted_on(const Deployment& deployment, const NodeRow& node, const NodeRows& neighbours) {
-  if (deployment.was_moved_from(node.id) && neighbours.empty()) return {Wanted::Kind::nothing, {}};
+  // Also after a rollback, which otherwise leaves the nodes alone that it does not select.
+  if ((deployment.was_moved_from(node.id) || has_lost_its_place(deployment, node)) && neighbours.empty())
+    return {Wanted::Kind::nothing, {}};
   const Rollout& rollout = deployment.rollout;
   const bool is_partial =
       (deployment.is_rolling() && !rollout.is_rolling_back) || rollout.status == RolloutStatus::failed;
