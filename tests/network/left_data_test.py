@@ -125,6 +125,15 @@ class Plans(DataCase):
         self.assertNotIn(first, self.holders("cache"))
         self.assertNotIn("cache", self.ctl.run("status").replace("cached", ""))
 
+    def test_a_first_file_that_a_moved_copy_writes_at_its_stop_is_reported(self):
+        script = 'trap "touch $DATA_DIR/dump; exit" TERM; while sleep 0.1; do :; done'
+        ((late := self.folder("late")) / "service.toml").write_text(f"[program]\nrun = {json.dumps(['sh', '-c', script])}\n")
+        self.deploy(late, "--node", "web*", "--copies", "1")
+        first, = self.holders("late")
+        self.addCleanup(self.ctl.run, "resume", first)
+        self.ctl.run("drain", first)
+        self.wait_for_status(f"problem.*late has moved without its data, which was left on {first}")
+
     def test_a_label_starts_no_copy_without_the_data(self):
         self.ctl.run("label", "web1", "db=yes")
         self.deploy(self.folder("every", "eager"), "--label", "db=yes", "--copies", "all")

@@ -71,6 +71,16 @@ void DataWatch::watch(const DeploymentTable& table) {
       folder.began_empty = false;
     note_name(service, folder);
     if (is_running(service)) folder.started_at = node_.services.find_folder(service)->running_since;
+    // A copy may write its first file, or delete its last one, when it stops.
+    const ServiceSlot* const slot = node_.services.find_folder(service);
+    const bool has_stopped =
+        folder.may_write && (slot == nullptr || (!slot->is_occupied() && slot->is_idle()));
+    if (has_stopped && !folder.is_looking) {
+      folder.may_write = false;
+      folder.is_last_look = true;
+      look(service, folder);
+    }
+    folder.may_write = folder.may_write || is_running(service);
     if (folder.looked_at == Instant{} || node_.clock.now() - folder.looked_at >= pause_after_look(folder))
       look(service, folder);
   }
@@ -138,7 +148,8 @@ void DataWatch::note_emptying(const std::string& service, Folder& folder, bool h
     ::unlink(mark.c_str());
   } else if (folder.changed_at == Instant{}) {
     folder.had_files = folder.had_files || (!folder.is_stateful && ::access(mark.c_str(), F_OK) == 0);
-  } else if (folder.has_files == true && !folder.is_stateful && is_running(service)) {
+  } else if (folder.has_files == true && !folder.is_stateful &&
+             (is_running(service) || folder.is_last_look)) {
     ::mkdir(mark.parent_path().c_str(), S_IRWXU);  // the write reports a failure
     if (const Result<void> written = write_atomically(mark, "", {.is_durable = false}); !written)
       node_.log.warn("Deploy", "{}: cannot record that it has emptied its folder: {}", service,
@@ -164,6 +175,7 @@ void DataWatch::take(const std::string& service, Folder& folder,
       (slot == nullptr || slot->status == ServiceStatus::stopped))
     folder.began_empty = false;
   if (folder.has_files != found->has_files) folder.changed_at = folder.looked_at;
+  folder.is_last_look = false;
   folder.has_files = found->has_files;
   folder.had_files = folder.had_files || found->has_files;
   folder.is_costly = found->is_costly;

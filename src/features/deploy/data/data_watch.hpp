@@ -38,7 +38,9 @@ class DataWatch {
     std::optional<bool> has_files;
     bool began_empty = false, was_unprotected = false;  // as in DataSight
     bool had_files = false, is_stateful = false;
-    bool is_costly = false;  // as in DataLook
+    bool is_costly = false;     // as in DataLook
+    bool may_write = false;     // the copy has run since the look that followed its last stop
+    bool is_last_look = false;  // that look is under way
     bool is_looking = false, has_failed = false;
     bool has_other_name = false;  // its data folder is named after the service, which differs from its folder
     Instant looked_at{}, changed_at{};

@@ -18,8 +18,9 @@ std::string one_batch_gap(const Deployment& next, const ProgramFacts* program, b
   if (next.is_exclusive())
     return next.service + " is unavailable during each update, because it is exclusive";
   // Neither another port nor a copy with other data would help.
-  if (next.is_stateful() || (!next.is_stateless() && !next.data_nodes.empty()))
-    return next.service + (next.is_stateful() ? " is stateful" : " has files in its data folder") +
+  const bool has_automatic_port = program != nullptr && program->has_port && program->fixed_port == 0;
+  if (next.is_stateful() || has_automatic_port || (!next.is_stateless() && !next.data_nodes.empty()))
+    return next.service + (next.is_stateful() ? " is stateful" : " uses its data folder") +
            ", so its old version stops before the new one starts, and " +
            (is_single ? "each update leaves a gap"
                       : "updating all copies at once leaves a gap; to avoid that, use a smaller --batch");

@@ -250,7 +250,12 @@ void complete_program(TomlReader& reader, const TomlNode& file, ServiceSettings&
     reader.add_error(limit->key_position,
                      "program.release_timeout: the program has no release command; add `release`");
   check_program_variables(reader, file, settings, program);
-  const bool may_overlap = program.auto_port && !settings.exclusive && !settings.stateful;
+  // Such a program may write its first file only when it stops, as Redis does. Its successor would have started without it.
+  const bool gets_data_folder = std::ranges::any_of(program.run, [](const std::string& word) {
+    return std::ranges::count(variables_named_in(word), "DATA_DIR") > 0;
+  });
+  const bool may_overlap = program.auto_port && !settings.exclusive && !settings.stateful &&
+                           (settings.is_stateless || !gets_data_folder);
   settings.reload = may_overlap ? ReloadMode::overlap : ReloadMode::stop_first;
 }
 

@@ -58,6 +58,9 @@ endpoints_signal = "SIGUSR2")",
 
 TEST(ProgramToml, versions_overlap_only_with_an_automatic_port_and_without_a_lease) {
   EXPECT_EQ(with_program("run = ['x']\nport = 'auto'").value().reload, ReloadMode::overlap);
+  const char* const with_data = "run = ['x', '--dir=${DATA_DIR}']\nport = 'auto'";
+  EXPECT_EQ(with_program(with_data).value().reload, ReloadMode::stop_first);
+  EXPECT_EQ(with_program(with_data, "stateful = false").value().reload, ReloadMode::overlap);
   EXPECT_EQ(with_program("run = ['x']\nport = 80").value().reload, ReloadMode::stop_first);
   EXPECT_EQ(with_program("run = ['x']").value().reload, ReloadMode::stop_first);
   EXPECT_EQ(with_program("run = ['x']\nport = 'auto'", "exclusive = true").value().reload,
