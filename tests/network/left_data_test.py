@@ -123,7 +123,7 @@ class Plans(DataCase):
         self.addCleanup(self.ctl.run, "resume", first)
         self.assertEqual(self.left("drain", first), [])
         self.assertNotIn(first, self.holders("cache"))
-        self.assertNotIn("cache", self.ctl.run("status").replace("cached", ""))
+        self.assertNotIn("its data", self.ctl.run("status"))
 
     def test_a_first_file_that_a_moved_copy_writes_at_its_stop_is_reported(self):
         script = 'trap "touch $DATA_DIR/dump; exit" TERM; while sleep 0.1; do :; done'

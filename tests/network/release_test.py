@@ -244,7 +244,7 @@ class ReleaseCommands(NetworkCase):
         self.assertEqual(self.runs(), ["start 1 web1", "end 1 web1"])
 
         # A version without `stateful` is refused. While the machine is off, nobody can know, so `status` reports the loss.
-        (self.ctl.home / "shop/service.toml").write_text(program_files('port = "auto"', version=3)["service.toml"])
+        (self.ctl.home / "shop/service.toml").write_text(program_files('port = "auto"', is_stateless=False, version=3)["service.toml"])
         self.assertIn("accept-loss shop --node web1", self.deploy(where=("--same-nodes",), status=1))
         web1.stop()
         self.ctl.wait_nodes("ctl", "web2")
@@ -262,7 +262,7 @@ class ReleaseCommands(NetworkCase):
         folder = self.write(2)
         package = self.ctl.json("deploy", "shop", "--node", "web2", "--dry-run")["package"]
         self.ctl.token = self.ctl.run("token", "issue", "--role", "admin").strip()
-        body = {"service": "shop", "package": package, "select": {"nodes": ["web2"]}}
+        body = {"service": "shop", "package": package, "select": {"nodes": ["web2"]}, "accept": ["data"]}
         response = request(self.ctl, "POST", "/deployments", body)
         self.assertLess(response.status, 300, response)
         folder.rename(folder.with_name("till"))
