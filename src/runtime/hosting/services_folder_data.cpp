@@ -35,8 +35,8 @@ void ServicesFolder::look_before_update(const std::string& folder, Job done) {
   });
 }
 
-void ServicesFolder::look_for_data(const std::string& folder, DataDone take) {
-  DataDone done = [this, folder, take = std::move(take)](Result<DataLook> found) mutable {
+void ServicesFolder::look_for_data(const std::string& folder, DataDone done) {
+  done = [this, folder, take = std::move(done)](Result<DataLook> found) mutable {
     if (found) registry_.note_data(folder, found->has_files);
     take(std::move(found));
   };

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "archive/package.hpp"
 #include "bridge/selector_checks.hpp"
 #include "deploy/data/data_record.hpp"
 #include "deploy/placement/placement.hpp"
