@@ -325,7 +325,7 @@ class Deploy(ClusterCase):
         (folder / "web.py").write_text(program_files()["web.py"])
         (folder / "run.sh").write_text(f"{prelude}\nexec python3 web.py\n")
         (folder / "service.toml").write_text(
-            f'timeouts.start = "{start}"\ntimeouts.stop = "3s"\n'
+            f'stateful = false\ntimeouts.start = "{start}"\ntimeouts.stop = "3s"\n'
             f'[program]\nrun = ["sh", "run.sh"]\nport = {port}\ncheck = "/"\nlinger = "0s"\n')
         return self.program("deploy", folder, "--node", "w2", "--healthy-for", "0s", code=code)
 

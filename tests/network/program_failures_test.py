@@ -12,7 +12,8 @@ from testbed.wire import LOOP, until
 
 WORKERS = ("web1", "web2", "web3")
 AUTO = 'port = "auto"\nlinger = "0s"\n'
-FIXED = """vars = { REFUSED_ON = "REFUSED_ON" }
+FIXED = """stateful = false
+vars = { REFUSED_ON = "REFUSED_ON" }
 [program]
 run = ["sh", "-c", '[ "$REFUSED_ON" != "$HOST" ] && exec python3 web.py --version "$REFUSED_ON" --start-seconds 0.5']
 port = 8080

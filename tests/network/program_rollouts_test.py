@@ -80,7 +80,8 @@ class ProgramRollouts(NetworkCase):
 
     def secret(self):
         self.set_password("first password")
-        settings = script('[ "$PASSWORD" != "wrong password" ] && exec python3 web.py', WEB + "relay = 18081", SECRET)
+        settings = script('[ "$PASSWORD" != "wrong password" ] && exec python3 web.py', WEB + "relay = 18081",
+                          "stateful = false\n" + SECRET)
         self.deploy("till", program_files() | {"service.toml": settings})
         with self.losing_nothing(18081) as requests:
             self.set_password("second password")
