@@ -161,7 +161,8 @@ class BackupTrust(BackupCase):
         self.assertNotIn("data_lost", self.ctl.ran("status").stdout)
 
         self.lose(data)
-        self.assertIn("made after the loss", self.works("backup", "photos", "empty.tar") + self.works("restore", "photos", "empty.tar"))
+        self.assertIn("made after the loss",
+                      self.works("backup", "photos", "empty.tar") + self.works("restore", "photos", "empty.tar"))
         self.works("accept-loss", "photos", "--node", "db2")
         until(lambda: self.net.answers(self.ctl, "db1"), self.db1.text, 60)
 

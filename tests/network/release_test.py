@@ -244,7 +244,8 @@ class ReleaseCommands(NetworkCase):
         self.assertEqual(self.runs(), ["start 1 web1", "end 1 web1"])
 
         # A version without `stateful` is refused. While the machine is off, nobody can know, so `status` reports the loss.
-        (self.ctl.home / "shop/service.toml").write_text(program_files('port = "auto"', is_stateless=False, version=3)["service.toml"])
+        unstated = program_files('port = "auto"', is_stateless=False, version=3)
+        (self.ctl.home / "shop/service.toml").write_text(unstated["service.toml"])
         self.assertIn("accept-loss shop --node web1", self.deploy(where=("--same-nodes",), status=1))
         web1.stop()
         self.ctl.wait_nodes("ctl", "web2")

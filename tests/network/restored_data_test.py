@@ -69,7 +69,8 @@ class RestoredData(BackupCase):
         self.works("restore", "shop", "shop.tar")
         self.works("enable", "shop", "--node", "db1")
         self.await_events(data, "run", "start 2", "run", "start 2")
-        self.assertRegex(self.works("restore", "shop", "shop.tar", "--node", "db2"), r"move shop.*\n *4\. run its release command")
+        self.assertRegex(self.works("restore", "shop", "shop.tar", "--node", "db2"),
+                         r"move shop.*\n *4\. run its release command")
         self.assertEqual(self.events(self.db2.state / "nodes/8001/data/shop"), ["run", "start 2"])
 
     def test_a_failed_command_fails_the_restore_and_is_repeated_only_on_request(self) -> None:
