@@ -36,7 +36,7 @@ bool runs_alone(const std::unique_ptr<LiveService>& live) {
 /// Whether its settings ask for "stop-first", as opposed to its data or its hand_over().
 bool asks_to_stop_first(const ServiceSlot& at) {
   return at.candidate->settings().reload == ReloadMode::stop_first || at.running->program() != nullptr ||
-         runs_alone(at.running);
+         runs_alone(at.running) || runs_alone(at.candidate);
 }
 
 /// Without "stop-first", a service inside the node relies on this order: hand_over() precedes its cleanup(), which may clear

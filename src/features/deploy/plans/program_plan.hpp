@@ -22,7 +22,6 @@ void forget_unused_programs(Deployment& next);
 /// One sentence for each node whose proxies may lack the current endpoints; none unless it is a program with a port.
 [[nodiscard]] std::vector<std::string> proxy_problems(const Deployment& deployment, const FleetNodes& fleet);
 
-/// `current` may be null.
 [[nodiscard]] std::vector<std::string> program_warnings(const Deployment& next, const FleetNodes& fleet);
 
 }  // namespace p2p
