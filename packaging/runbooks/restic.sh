@@ -81,7 +81,7 @@ check_repository() {
 save() (
     archive=$1
     shift
-    file=$(mktemp -p "$spool") || exit
+    file=$(mktemp -p "$spool") || exit 1
     # shellcheck disable=SC2094
     exec 3>"$file" 4<"$file" && rm "$file" || exit
     # A full disk would stop the coordinator.
@@ -92,17 +92,24 @@ save() (
         exit 1
     fi
     # `backup` cannot verify what it writes to standard output.
-    [ "$archive" != "$state" ] || p2p_admin restore --dry-run --quiet - </dev/fd/4 >/dev/null || exit
-    restic backup --quiet "${ours[@]}" --stdin --stdin-filename "$archive" <&4 && echo "$archive: saved"
+    [ "$archive" != "$state" ] || p2p_admin restore --dry-run --quiet --accept data - </dev/fd/4 >/dev/null || exit 1
+    restic backup --quiet "${ours[@]}" --stdin --stdin-filename "$archive" <&4 || exit 1
+    echo "$archive: saved"
+    # The keys are safe now. A busy service on this machine still needs an archive of its own.
+    [ "$archive" != "$state" ] || p2p_admin restore --dry-run --quiet "${saved_apart[@]}" - </dev/fd/4 >/dev/null
 )
 
 backup() {
-    local service copy options keep failed=()
+    local service copy options keep failed=() saved_apart=() lacks_service=''
     read -ra keep <<<"${BACKUP_KEEP:---keep-within 2d --keep-daily 7 --keep-weekly 5 --keep-monthly 12}"
     [[ ${keep[0]-} == --keep-* ]] || refuse "BACKUP_KEEP: expected options of \`restic forget\`, such as --keep-daily 30"
     # It removes only the locks of programs that have ended. If the repository cannot be opened, no service is stopped.
     restic unlock --quiet
-    save "$state" p2p_admin backup --quiet - || failed+=("$state")
+    for service; do saved_apart+=(--accept "data:${service%%[@:]*}"); done
+    save "$state" p2p_admin backup --quiet --accept data - || case $? in
+        7) echo "add the services in the errors above to \`restic.sh schedule\`" >&2 && lacks_service=1 ;;
+        *) failed+=("$state") ;;
+    esac
     save "$settings" tar -cz -C /etc p2p_admin || failed+=("$settings")
     for service; do
         copy=${service%:live} options=()
@@ -114,7 +121,7 @@ backup() {
     [ ${#failed[@]} = 0 ] || echo "not saved: ${failed[*]}; the earlier backups remain" >&2
     restic check --quiet   # before anything is deleted
     restic forget --quiet "${ours[@]}" "${keep[@]}" --prune
-    [ ${#failed[@]} = 0 ]
+    [ ${#failed[@]} = 0 ] && [ -z "$lacks_service" ]
 }
 
 # A snapshot from the future, made while the clock was wrong, does not count.

@@ -3,6 +3,7 @@
 import io
 import os
 import pathlib
+import shutil
 import subprocess
 import tarfile
 import unittest
@@ -70,6 +71,41 @@ class Backup(CliCase):
         node = Node(folders=self.other)
         self.addCleanup(node.stop)
         self.works("whoami", env={"P2P_COORD": f"127.0.0.1:{node.port}", "P2P_API_TOKEN": token})
+
+    def back_up_while(self, change, *words):
+        """Runs `change` while the backup waits in the middle of the service's files. Returns the exit status and the errors."""
+        command = [PROGRAM, "backup", "-", "--state-dir", self.node.folders.state, *words]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment(self.other)) as backup:
+            beginning = backup.stdout.read(2**20)
+            change()
+            rest, errors = backup.communicate()
+        self.archive.write_bytes(beginning + rest)
+        return backup.returncode, errors.decode()
+
+    def test_data_that_changes_while_it_is_copied_fails_the_backup_and_does_not_start_after_a_restore(self):
+        home = self.node.folders.state / f"nodes/{self.node.port}"
+        for folder in "data", "data/accounts", "names":
+            (home / folder).mkdir(mode=0o700, exist_ok=True)
+        data = home / "data/accounts"
+        self.addCleanup(shutil.rmtree, data)
+        (home / "names/ledger").touch(0o600)
+        (home / "names/ledger").write_text("accounts\n")
+        for name, content in ("index", b"1"), ("large", os.urandom(2**22)), ("rows", b"1"):
+            (data / name).write_bytes(content)
+
+        def write(*names):
+            return lambda: [(data / name).write_text("2") for name in names]
+        self.assertEqual(self.back_up_while(write("rows"))[0], 0)
+        self.assertEqual(self.back_up_while(lambda: (write("journal")(), (data / "journal").unlink()))[0], 7)
+        self.assertEqual(self.back_up_while(write("index", "rows"), "--accept", "data:ledger")[0], 0)
+        code, errors = self.back_up_while(write("index", "rows"), "--accept", "data:other")
+        self.assertEqual(code, 7)
+        self.assertIn("p2p_admin service backup ledger", errors)
+        self.assertEqual(run(self.other, "restore", "--dry-run", self.archive).code, 7)
+
+        disabled = self.other.state / f"nodes/{self.node.port}/disabled"
+        self.assertEqual((self.restore().code, disabled.read_text()), (7, "ledger\n"))
+        self.assertEqual((self.restore(None, "--accept", "data:ledger").code, disabled.exists()), (0, False))
 
     def test_a_file_is_overwritten_only_with_force(self):
         self.archive.write_text("earlier")

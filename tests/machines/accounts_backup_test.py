@@ -71,6 +71,21 @@ class AccountsBackup(AccountCase):
         self.assertIn("p2p_admin/tls/ca.key", self.ctl.run("tar -tf /root/short.tar.gz").out)
         self.assertIn("incomplete", self.ctl.run("p2p_admin restore --dry-run /root/short.tar.gz", code=7).err)
 
+    def test_files_that_change_meanwhile_fail_the_backup_unless_the_service_is_stateless(self):
+        self.shell("shop", "head -c 10M /dev/urandom >$DATA/large")
+        slowly = f"{{ head -c 4M; echo two | tee -a {SHOP}/lines >>{SHOP}/cluster.key; cat; }} >/root/torn.tar.gz"
+        backup = f"set -o pipefail; {AS_NODE} backup - --state-dir /var/lib/p2p_admin | {slowly}"
+        self.assertIn("--accept data:shop", self.ctl.run(backup, code=7).err)
+        self.assertEqual(json.loads(self.ctl.run("p2p_admin restore --dry-run /root/torn.tar.gz -o json", code=7).out)["torn"],
+                         ["shop@8001"])
+
+        settings = self.ctl.read("/root/shop/service.toml")
+        self.addCleanup(self.roll_out, "shop")
+        self.addCleanup(self.ctl.put, "/root/shop/service.toml", settings)
+        self.ctl.put("/root/shop/service.toml", "stateful = false\n" + settings)
+        self.roll_out("shop")
+        self.ctl.run(backup)
+
     def test_a_rebuilt_machine_gives_the_data_to_a_new_account(self):
         ctl, before = self.ctl, self.call("shop.about")
         ctl.run(f"p2p_admin backup /root/rebuild.tar.gz && systemctl stop {NODE} 'p2p-admin-service-*'")

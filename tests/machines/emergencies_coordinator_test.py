@@ -21,11 +21,12 @@ class LostCoordinator(Emergency):
             self.hosts[name].power_off()
         self.values["10.0.0.8"] = self.replace("ctl-1").address
 
-    def back_up_and_lose_the_coordinators(self):
+    def back_up_and_lose_the_coordinators(self, options=""):
         """A user and a variable are changed in between."""
         self.laptop.run(f"p2p_admin user add eve && {NIGHTLY} && p2p_admin config set call.timeout=17s --node ctl-1")
         [(_, save_settings, _)] = steps(*blocks("text", (ROOT / "docs/guide/backup.md").read_text()))
-        saved = self.ctl.run(f"cd /root; p2p_admin backup p2p_admin.tar.gz >&2 && {save_settings} && tar -c *.gz | base64").out
+        self.ctl.run(f"cd /root; p2p_admin backup p2p_admin.tar.gz {options} && {save_settings}")
+        saved = self.ctl.run("cd /root; tar -c *.gz | base64").out
         self.laptop.run("p2p_admin user rm eve --yes && p2p_admin var set DB_HOST=db-2 --node web-1 --healthy-for 0s")
         self.lose_the_coordinators()
         self.hosts["ctl-1"].run("base64 -d | tar -xC /root", saved)
@@ -60,19 +61,24 @@ class LostCoordinator(Emergency):
         self.deploy_the_shop()
         self.start_writes("ctl-1", client="web-1")
         backup = self.back_up_the_database()
-        self.back_up_and_lose_the_coordinators()
+        self.assertIn("service backup db", self.ctl.run("p2p_admin backup /tmp/alone.tar.gz", code=7).err)
+        self.back_up_and_lose_the_coordinators("--accept data:db")
 
         self.open("Procedure")
+        self.enter(codes=(7,), instead="...incomplete...")
+        self.enter()
+        self.enter(codes=(7,), instead="...db is disabled now...")
         self.continue_to("setup coordinator")
         self.assertRegex(self.enter(codes=(0, 3), instead="..."), "ctl-1 is running at|does not vote with the others yet")
         self.enter_from_text("ctl-1", "sudo p2p_admin coordinators recover --accept data --yes", codes=(0, 7))
         self.continue_to("p2p_admin status")
-        self.ledger.await_writes()
+        self.assertFalse(self.hosts["ctl-1"].succeeds("pgrep -x postgres"))
         self.waiting[:0] = sections(self.page)["If a database ran on the coordinator"]
-        restore = self.ledger.interrupt(self.enter)
+        restore = self.ledger.interrupt(lambda: self.continue_to("p2p_admin status"))
         self.continue_to("audit acknowledge")
         self.enter_from_text("laptop", "p2p_admin coordinators dismiss")
-        self.continue_to()
+        self.continue_to("p2p_admin backup")
+        self.assertIn("--accept data:db", self.enter(codes=(7,)))
         self.follow("Check that it worked")
         self.ledger.count("the loss of all coordinators", self.hosts["ctl-1"], lost=range(backup, restore), may_fail=True)
         self.laptop.run("p2p_admin run --node ctl-1 --as root -- true")

@@ -255,6 +255,18 @@ class Faults(MachinesTest):
         self.assertEqual(len(self.site.snapshots("/db@db-1.tar")), 1)
         self.assertEqual(self.database_process(), process)
 
+    def test_a_busy_service_on_the_coordinator_fails_the_run_until_it_is_named_but_the_keys_are_saved(self) -> None:
+        self.ctl.put("/root/busy/service.toml", '[program]\nrun = ["sh", "write.sh"]\n')
+        self.ctl.put("/root/busy/write.sh", "cd $DATA_DIR; head -c 10M /dev/urandom >rows\n"
+                                            "while :; do date | tee index >log; sleep 0.02; done\n")
+        self.addCleanup(wait_for, "its end", lambda: not self.ctl.succeeds("pgrep -f 'write[.]sh'"))
+        self.addCleanup(self.ctl.run, "p2p_admin deploy rm busy --yes")
+        self.ctl.run("p2p_admin deploy /root/busy --node ctl-1 --healthy-for 0s")
+        states = self.site.snapshots("/p2p_admin.tar.gz")
+        self.assertIn("busy: its files changed", self.ctl.run(BACK_UP, code=7).out)
+        self.assertGreater(len(self.site.snapshots("/p2p_admin.tar.gz")), len(states))
+        self.assertIn("busy.tar: saved", self.schedule("db busy").out)
+
     def test_an_archive_cannot_fill_the_disk(self) -> None:
         self.ctl.small_disk("/mnt/spool", 20)
         self.set_variable("TMPDIR", "/mnt/spool")

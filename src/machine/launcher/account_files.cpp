@@ -20,7 +20,7 @@ using Kind = AccountFile::Kind;
 
 /// On the socket, the path and the text follow it. Both ends come from one package.
 struct FileHeader {
-  std::int64_t modified;
+  std::int64_t modified, changed_ns;
   std::uint32_t kind, mode, uid, gid, path_bytes, text_bytes;
 };
 
@@ -30,7 +30,8 @@ AccountFile unreadable_file(const std::string& path) {
 }
 
 AccountFile described_file(Kind kind, const std::string& path, const struct stat& facts) {
-  return {kind, path, {}, facts.st_mode, facts.st_mtim.tv_sec, {facts.st_uid, facts.st_gid}};
+  return {
+      kind, path, {}, facts.st_mode, facts.st_mtim.tv_sec, {facts.st_uid, facts.st_gid}, changed_ns(facts)};
 }
 
 /// Nothing if the service has deleted it meanwhile. Not for folders.
@@ -93,6 +94,7 @@ bool take_data_folder(const Request& service, const Outcome<UserIds>& reader, co
 
 bool send_entry(int connection, const AccountFile& entry) {
   const FileHeader header{entry.modified,
+                          entry.changed_ns,
                           std::to_underlying(entry.kind),
                           entry.mode,
                           entry.owner.uid,
@@ -120,6 +122,7 @@ std::optional<AccountFile> receive_entry(int connection) {
   entry.text = bytes->substr(header.path_bytes);
   entry.mode = header.mode;
   entry.modified = header.modified;
+  entry.changed_ns = header.changed_ns;
   entry.owner = {header.uid, header.gid};
   return entry;
 }

@@ -12,6 +12,8 @@
 #include <optional>
 #include <string>
 
+#include <sys/stat.h>
+
 #include "base/files/unique_fd.hpp"
 #include "launcher/acting_as.hpp"
 #include "launcher/launch_request.hpp"
@@ -31,8 +33,13 @@ struct AccountFile {
   unsigned mode = 0;
   std::int64_t modified = 0;  ///< seconds since 1970
   UserIds owner{};
+  std::int64_t changed_ns = 0;  ///< its ctime
   UniqueFd file{};
 };
+
+[[nodiscard]] inline std::int64_t changed_ns(const struct stat& facts) {
+  return facts.st_ctim.tv_sec * std::int64_t{1'000'000'000} + facts.st_ctim.tv_nsec;
+}
 
 /// Returns false to stop. Each folder comes before its entries. It never gets `end`.
 using TakeAccountFile = std::function<bool(const AccountFile&)>;

@@ -15,11 +15,13 @@
 #include "audit/audit_store.hpp"
 #include "base/files/file_io.hpp"
 #include "base/files/staged_file.hpp"
+#include "cli/command_line/accepting.hpp"
 #include "cli/command_line/invocation.hpp"
-#include "cli/commands/backup/lost_versions.hpp"
 #include "cli/commands/backup/restore_state.hpp"
+#include "cli/commands/backup/saved_deployments.hpp"
 #include "cli/commands/backup/state_owner.hpp"
 #include "cli/commands/backup/store_lag.hpp"
+#include "cli/commands/backup/torn_data.hpp"
 #include "cli/commands/backup/write_backup.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/errors.hpp"
@@ -69,6 +71,20 @@ Value list_of_names(const std::ranges::input_range auto& names) {
   for (const std::string& name : names) list.push_back(name);
   return list;
 }
+
+/// Returns whether there is no service in `torn` that is not accepted. `advice` has {0} for the name of a service.
+bool report_torn(CliContext& cli, const std::set<std::string>& torn, const Acceptance& accepted,
+                 std::string_view advice) {
+  const std::set<std::string> services = backup::unaccepted_services(torn, accepted);
+  for (const std::string& service : services)
+    cli.terminal.err(fmt::format(
+        "error: {}: its files changed while the backup copied them, so they may not fit together; {}\n",
+        service, fmt::format(fmt::runtime(advice), service)));
+  return services.empty();
+}
+
+constexpr std::string_view save_apart_text =
+    "save them with 'p2p_admin service backup {0}', and add --accept data:{0} to this command";
 
 constexpr std::string_view skipped_file_text =
     "left out: backup and restore skip special files, and links that may point outside a service's data "
@@ -213,6 +229,7 @@ Value report_contents(CliContext& cli, const backup::Contents& contents, bool wi
           {"bytes", with_accounts ? contents.all_bytes() : contents.bytes},
           {"skipped", warn_of_each(cli, contents.skipped_files, skipped_file_text)},
           {"accounts", std::move(accounts)},
+          {"torn", list_of_names(contents.torn)},
           {"account_data", warn_of_unrestored_accounts(cli, contents, with_accounts)},
           {"lost",
            warn_of_each(cli, contents.lost,
@@ -248,18 +265,23 @@ std::string steps_after_restore(const backup::Restored& restored, const std::fil
   return text;
 }
 
-Result<int> check_archive_only(int archive, const std::string& path, CliContext& cli) {
+Result<int> check_archive_only(int archive, const std::string& path, const Acceptance& accepted,
+                               CliContext& cli) {
   const Result<backup::Contents> contents = backup::read_contents(archive);
   if (!contents) return fail(contents.error());
   Value document = report_contents(cli, *contents, /*with_accounts=*/true);
+  const bool is_complete =
+      report_torn(
+          cli, contents->torn, accepted,
+          "a restore leaves {0} disabled, so you also need an archive from 'p2p_admin service backup {0}'") &&
+      contents->lost.empty();
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, document.set("dry_run", true));
   else
-    cli.terminal.note(fmt::format("{}: {}, with {} ({}); nothing was restored\n", path,
-                                  contents->lost.empty() ? "complete" : "incomplete",
-                                  quantity(contents->all_files(), "file"),
-                                  text_of_bytes(static_cast<double>(contents->all_bytes()))));
-  return contents->lost.empty() ? 0 : exit_partial;
+    cli.terminal.note(fmt::format(
+        "{}: {}, with {} ({}); nothing was restored\n", path, is_complete ? "complete" : "incomplete",
+        quantity(contents->all_files(), "file"), text_of_bytes(static_cast<double>(contents->all_bytes()))));
+  return is_complete ? 0 : exit_partial;
 }
 
 Value warn_of_lost_accounts(CliContext& cli, const backup::Written& written) {
@@ -270,16 +292,15 @@ Value warn_of_lost_accounts(CliContext& cli, const backup::Written& written) {
   return list_of_names(std::views::keys(written.lost_accounts));
 }
 
-std::string_view verdict_of(const BackupResult& result, bool is_piped) {
-  if (!result.is_complete()) return "incomplete; see the warnings above";
-  if (!result.written.changed_files.empty() && !is_piped)
-    return "readable, but the files that changed meanwhile may be unusable; save their services with "
-           "'p2p_admin service backup'";
+std::string_view verdict_of(bool is_complete, bool is_piped) {
+  if (!is_complete) return "incomplete; see the messages above";
   return is_piped ? "not verified; check the saved archive with 'p2p_admin restore --dry-run FILE'"
                   : "verified";
 }
 
 Result<int> back_up_state(const Invocation& args, CliContext& cli) {
+  const Result<Acceptance> accepted = acceptance_of(args);
+  if (!accepted) return fail(accepted.error());
   const Result<LocalState> state = find_local_state(args, cli);
   if (!state) return fail(state.error());
   const std::string path = args.text("FILE");
@@ -317,14 +338,15 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
                     "is damaged or missing on this machine, so this backup cannot restore that version of a "
                     "service; keep your earlier backups, and back up again in two minutes, when the node has "
                     "fetched it or 'p2p_admin status' says why it cannot")},
-      {"changed", warn_of_each(cli, written.changed_files,
-                               "changed while it was copied; for an exact copy, stop the "
-                               "service that writes it and back up again")}};
+      {"changed", warn_of_each(cli, written.changed_files, "changed while it was copied")},
+      {"torn", list_of_names(written.torn)}};
   if (!state->audit_file.empty() && !state->audit_file.starts_with(state->folder.native() + '/'))
     cli.terminal.err(
         "warning: " + state->audit_file +
         ": left out: audit.file is outside the state directory; back up the audit log separately\n");
-  const int status = result->is_complete() ? 0 : exit_partial;
+  const bool is_complete =
+      report_torn(cli, written.torn, *accepted, save_apart_text) && result->is_complete();
+  const int status = is_complete ? 0 : exit_partial;
   if (is_machine_readable(cli.output) && !is_piped) {
     print_document(cli.terminal, cli.output, document);
     return status;
@@ -337,7 +359,7 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
       "-r RECIPIENT > FILE\n"
       "Copy the services folder, the configuration file and any /etc/p2p_admin/managed-*.json separately.\n",
       state->folder.native(), is_piped ? "standard output" : path, quantity(written.files, "file"),
-      text_of_bytes(static_cast<double>(written.bytes)), verdict_of(*result, is_piped)));
+      text_of_bytes(static_cast<double>(written.bytes)), verdict_of(is_complete, is_piped)));
   if (!written.accounts.empty())
     cli.terminal.note(fmt::format("It includes the data of {} in {}.\n",
                                   quantity(written.accounts.size(), "service"), launcher::state_root));
@@ -348,10 +370,12 @@ Result<int> back_up_state(const Invocation& args, CliContext& cli) {
 }
 
 Result<int> restore_backup(const Invocation& args, CliContext& cli) {
+  const Result<Acceptance> accepted = acceptance_of(args);
+  if (!accepted) return fail(accepted.error());
   const std::string path = args.text("FILE");
   const Result<UniqueFd> archive = open_archive(path, cli);
   if (!archive) return fail(archive.error());
-  if (args.has("dry-run")) return check_archive_only(archive->get(), path, cli);
+  if (args.has("dry-run")) return check_archive_only(archive->get(), path, *accepted, cli);
   const Result<LocalState> state = find_local_state(args, cli);
   if (!state) return fail(state.error());
   if (auto prepared = backup::prepare_packaged_state_dir(state->folder); !prepared)
@@ -360,17 +384,22 @@ Result<int> restore_backup(const Invocation& args, CliContext& cli) {
   if (!owner.status()) return fail(owner.status().error());
   ::umask(077);  // a stricter one would give folders that the node refuses
   const Result<backup::Restored> restored =
-      backup::restore_state(archive->get(), state->folder, cli.clock.wall(), state->is_of_package);
+      backup::restore_state(archive->get(), state->folder, cli.clock.wall(), state->is_of_package, *accepted);
   if (!restored) return fail(restored.error());
   Value document = report_contents(cli, restored->contents, state->is_of_package);
   for (const std::string& warning : restored->warnings) cli.terminal.err("warning: " + warning + '\n');
+  const bool is_whole =
+      report_torn(cli, restored->contents.torn, *accepted,
+                  "{0} is disabled now; when the node runs, restore its own archive with "
+                  "'p2p_admin service restore {0} FILE', and run 'p2p_admin service enable {0}'");
+  const int status = is_whole ? 0 : exit_partial;
   if (is_machine_readable(cli.output)) {
     document.set("state_dir", state->folder.native()).set("cluster_id", restored->cluster_id);
     document.set("replaced", restored->replaced.empty() ? Value() : Value(restored->replaced.native()));
     document.set("replaced_data", list_of_names(restored->replaced_data));
     document.set("stopped", list_of_names(restored->stopped_services));
     print_document(cli.terminal, cli.output, document);
-    return 0;
+    return status;
   }
   cli.terminal.note(fmt::format("restored {} of the cluster {} to {}\n",
                                 quantity(restored->contents.files, "file"), restored->cluster_id.substr(0, 8),
@@ -385,10 +414,12 @@ Result<int> restore_backup(const Invocation& args, CliContext& cli) {
   for (const std::string& folder : restored->replaced_data)
     cli.terminal.note("The replaced data is kept in " + folder + '\n');
   for (const std::string& service : restored->stopped_services)
-    cli.terminal.note(service + " was stopped, because its data was replaced. It starts with the node.\n");
+    cli.terminal.note(
+        service +
+        " was stopped, because its data was replaced. It starts with the node, unless it is disabled.\n");
   cli.terminal.note("Changes made after the backup are lost, unless another node has a copy of them.\n");
   cli.terminal.note(steps_after_restore(*restored, state->folder, args.has("state-dir")));
-  return 0;
+  return status;
 }
 
 }  // namespace
@@ -402,7 +433,11 @@ Command backup_command() {
                      .purpose = "the archive to write (.tar.gz), or - for standard output",
                      .required = true,
                      .value_kind = ValueKind::file}},
-      .options = {{.names = "--force", .purpose = "overwrite an existing file"}},
+      .options = {{.names = "--force", .purpose = "overwrite an existing file"},
+                  {.names = "--accept",
+                   .value = "RISK",
+                   .purpose = "data:SERVICE: succeed although its files changed while they were copied",
+                   .list = true}},
       .option_sets = message_options | output_options | state_dir_options,
       .examples = {"p2p_admin backup p2p_admin.tar.gz",
                    "sudo p2p_admin backup - | age -R recipients.txt > backup.age"},
@@ -411,7 +446,7 @@ Command backup_command() {
           "with their own accounts. The archive contains all keys and "
           "secrets, unencrypted, and is created with mode 0600. It does not include the services folder or "
           "the configuration file, so copy those separately. If a deployed version or a store is damaged, or "
-          "an account's data cannot be read, "
+          "a service's data cannot be read or changes meanwhile, "
           "the rest is saved, and the exit status is 7."};
 }
 
@@ -424,7 +459,11 @@ Command restore_command() {
                          .required = true,
                          .value_kind = ValueKind::file}},
           .options = {{.names = "--dry-run",
-                       .purpose = "only check that the archive is complete and safe to unpack"}},
+                       .purpose = "only check that the archive is complete and safe to unpack"},
+                      {.names = "--accept",
+                       .value = "RISK",
+                       .purpose = "data:SERVICE: start it although its files changed while they were copied",
+                       .list = true}},
           .option_sets = message_options | output_options | state_dir_options,
           .examples = {"p2p_admin restore p2p_admin.tar.gz", "p2p_admin restore --dry-run p2p_admin.tar.gz",
                        "age -d -i backup.key backup.age | sudo p2p_admin restore -"},

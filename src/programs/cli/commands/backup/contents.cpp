@@ -82,6 +82,8 @@ Result<void> add_entry(Tree& contents, const std::string& name, Entry entry) {
 Result<void> take_entry(Contents& contents, Entry entry) {
   const std::string name = entry.name.substr(contents.prefix.size());
   if (name.starts_with(lost_folder)) contents.lost.insert(name.substr(lost_folder.size()));
+  if (name.starts_with(torn_folder) && launcher::parse_folder_name(name.substr(torn_folder.size())))
+    contents.torn.insert(name.substr(torn_folder.size()));
   const Part part = part_of(name);
   if (name.empty() || part == Part::left_out) return {};
   if (entry.type == Type::file || entry.type == Type::folder)

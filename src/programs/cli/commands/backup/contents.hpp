@@ -30,6 +30,7 @@ struct Tree {
 struct Contents : Tree {
   std::map<std::string, Tree> accounts;  ///< the data of services with their own accounts, by NAME@PORT
   std::set<std::string> lost;            ///< what `backup` has found damaged or missing
+  std::set<std::string> torn;            ///< as in torn_data.hpp
   std::set<std::string> outside;         ///< the archive's other folders, such as etc/p2p_admin
   std::set<std::string>
       skipped_files;  ///< in the data of services: special files, and links that lead out of it

@@ -8,6 +8,8 @@ namespace p2p::backup {
 
 /// An incomplete backup has an empty folder below this one for each thing that it lacks. Earlier releases leave it out.
 inline constexpr std::string_view lost_folder = ".lost/";
+/// Likewise, an empty folder FOLDER@PORT for each service whose data is torn (torn_data.hpp).
+inline constexpr std::string_view torn_folder = ".torn/";
 
 /// The archive's top folders, so that tar unpacks it in ~/.local/state or /var/lib. The second has a folder NAME@PORT for each
 /// service with its own account.

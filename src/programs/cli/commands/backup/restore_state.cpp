@@ -24,6 +24,7 @@
 #include "base/time/units.hpp"
 #include "cli/commands/backup/layout.hpp"
 #include "cli/commands/backup/restore_accounts.hpp"
+#include "cli/commands/backup/torn_data.hpp"
 #include "database/store_snapshot.hpp"
 #include "pki/ca_bundle.hpp"
 #include "state/cluster_keys.hpp"
@@ -294,7 +295,8 @@ Result<void> check_restored_stores(const fs::path& old, const StateDir& state, R
   return {};
 }
 
-Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, Restored& restored) {
+Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, const Acceptance& accepted,
+                              Restored& restored) {
   const Result<StateDir> state = StateDir::open(incoming);
   if (auto checked = state ? check_restored_keys(*state, restored) : fail(state.error()); !checked)
     return fail(Errc::invalid_params,
@@ -310,6 +312,7 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
   if (restored.has_ca_key)
     if (auto raised = raise_generation(*state, WallTime::clock::now()); !raised) return raised;
   if (auto marked = mark_jobs_as_restored(*state, restored.contents); !marked) return marked;
+  if (auto disabled = disable_torn(*state, restored.contents.torn, accepted); !disabled) return disabled;
   const Result<bool> pauses = mark_schedules_as_restored(*state, std::to_string(SystemRandom().next()));
   if (!pauses) return fail(pauses.error());
   if (*pauses)
@@ -417,7 +420,8 @@ Result<void> unpack_accounts(int archive, Contents& contents, AccountRestore& ac
 
 }  // namespace
 
-Result<Restored> restore_state(int archive, const fs::path& folder, WallTime now, bool with_accounts) {
+Result<Restored> restore_state(int archive, const fs::path& folder, WallTime now, bool with_accounts,
+                               const Acceptance& accepted) {
   const auto unchanged = [](const Error& error) {
     return fail(error.code(), error.message() + "; nothing was restored", error.detail());
   };
@@ -429,7 +433,7 @@ Result<Restored> restore_state(int archive, const fs::path& folder, WallTime now
   Result<Contents> contents = unpack_state(file->get(), workspace.incoming());
   if (!contents) return unchanged(contents.error());
   restored.contents = *std::move(contents);
-  if (auto ready = prepare_incoming(folder, workspace.incoming(), restored); !ready)
+  if (auto ready = prepare_incoming(folder, workspace.incoming(), accepted, restored); !ready)
     return unchanged(ready.error());
   AccountRestore accounts;
   if (with_accounts)

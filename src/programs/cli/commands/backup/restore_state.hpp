@@ -12,6 +12,7 @@
 #include "base/result.hpp"
 #include "base/time/clock.hpp"
 #include "cli/commands/backup/contents.hpp"
+#include "model/risk.hpp"
 
 namespace p2p::backup {
 
@@ -26,7 +27,8 @@ struct Restored {
 
 /// `archive` may be a pipe. conflict while a node of the directory runs; invalid_params for an archive that cannot be
 /// used. After these errors nothing has changed. `with_accounts`: also replace the data of services with their own accounts.
+/// A service with torn data is disabled, unless that risk is `accepted`.
 [[nodiscard]] Result<Restored> restore_state(int archive, const std::filesystem::path& folder, WallTime now,
-                                             bool with_accounts);
+                                             bool with_accounts, const Acceptance& accepted);
 
 }  // namespace p2p::backup

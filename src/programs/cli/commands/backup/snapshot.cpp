@@ -12,6 +12,7 @@
 
 #include "base/files/file_io.hpp"
 #include "cli/commands/backup/layout.hpp"
+#include "cli/commands/backup/torn_data.hpp"
 #include "deploy/chunks/chunk_index.hpp"
 #include "state/state_dir.hpp"
 
@@ -190,6 +191,7 @@ Result<Snapshot> take_snapshot(const fs::path& folder) {
     const Result<bool> is_whole = add_state_files(snapshot);
     if (!is_whole) return fail(is_whole.error());
     if (!*is_whole) continue;
+    snapshot.began_ns = file_time_ns();
     for (std::size_t i = 0, of_nodes = snapshot.files.size(); i < of_nodes; ++i) {
       if (snapshot.files[i].entry.type != Entry::Type::folder) continue;
       const std::string name = snapshot.files[i].entry.name;

@@ -6,6 +6,7 @@
 // the many chunks of packages, which never change. Chunks that belong to no complete package are left out.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -32,6 +33,7 @@ struct Snapshot {
   std::filesystem::path folder;
   std::vector<SnapshotFile> files;         ///< each folder before its entries
   std::vector<std::string> skipped_files;  ///< special files, and links that a restore would not accept
+  std::int64_t began_ns = 0;               ///< the `file_time_ns` before the data of services was listed
 
   [[nodiscard]] const SnapshotFile* find(std::string_view name) const;
 };

@@ -14,6 +14,8 @@
 #include "base/processes/user_name.hpp"
 #include "cli/commands/backup/contents.hpp"
 #include "cli/commands/backup/layout.hpp"
+#include "cli/commands/backup/saved_deployments.hpp"
+#include "cli/commands/backup/torn_data.hpp"
 #include "database/store_database.hpp"
 #include "launcher/account_files.hpp"
 
@@ -79,6 +81,7 @@ class TarWriter {
       return top;
     for (const SnapshotFile& each : snapshot.files)
       if (auto added = add(each, snapshot.folder / each.entry.name); !added) return added;
+    written_.torn = torn_in_state(snapshot, written_.changed_files);
     for (const SnapshotFile& each : snapshot.files)
       if (each.entry.name.starts_with("stores/") && each.entry.name.ends_with(".json") &&
           each.bytes == converted_store && !whole_databases_.contains(database_of(each.entry)))
@@ -89,11 +92,16 @@ class TarWriter {
     enter(std::string(archive_folder), {::geteuid(), ::getegid()});
     for (const auto& [folder, why] : written_.lost_accounts)
       lost.push_back(std::string(accounts_folder) + folder.substr(folder.rfind('/')));
-    for (const std::string& name : lost)
-      if (auto noted = header({.name = std::string(lost_folder) + name,
-                               .type = Entry::Type::folder,
-                               .mode = 0700,
-                               .modified = modified});
+    const std::set<std::string> stateless = stateless_services(snapshot);
+    std::erase_if(written_.torn, [&](const std::string& name) {
+      return stateless.contains(name.substr(0, name.find('@')));
+    });
+    std::vector<std::string> notes;
+    for (const std::string& name : lost) notes.push_back(std::string(lost_folder) + name);
+    for (const std::string& name : written_.torn) notes.push_back(std::string(torn_folder) + name);
+    for (const std::string& name : notes)
+      if (auto noted =
+              header({.name = name, .type = Entry::Type::folder, .mode = 0700, .modified = modified});
           !noted)
         return noted;
     if (libarchive.write_close(archive_.get()) != ARCHIVE_OK) return failure();
@@ -121,6 +129,8 @@ class TarWriter {
     const launcher::Outcome<launcher::Request> service = launcher::parse_folder_name(name);
     if (!service) return {};
     const launcher::ActingAs root(::getuid() == 0 ? std::optional(launcher::UserIds{}) : std::nullopt);
+    const std::int64_t began = file_time_ns();
+    const std::size_t changed_before = written_.changed_files.size();
     Result<void> done;
     launcher::read_account_files(*service, [&](const launcher::AccountFile& each) {
       struct stat facts{};
@@ -133,7 +143,10 @@ class TarWriter {
       done = add_account_file(name, each);
       return done.has_value();
     });
-    if (!written_.lost_accounts.contains(folder)) written_.accounts.insert(folder);
+    if (!done || written_.lost_accounts.contains(folder)) return done;
+    written_.accounts.insert(folder);
+    if (written_.changed_files.size() > changed_before || is_account_torn(*service, began))
+      written_.torn.insert(name);
     return done;
   }
 

@@ -15,8 +15,9 @@ namespace p2p::backup {
 
 struct Written {
   std::size_t files = 0;
-  std::uint64_t bytes = 0;                  ///< before compression
-  std::vector<std::string> changed_files;   ///< of services: written to while they were copied
+  std::uint64_t bytes = 0;                 ///< before compression
+  std::vector<std::string> changed_files;  ///< of services: written to while they were copied
+  std::set<std::string> torn;  ///< as in torn_data.hpp, except for services with `stateful = false`
   std::vector<std::string> damaged_stores;  ///< databases that are missing, or were copied as they are
   std::vector<std::string> skipped_files;   ///< of accounts, as in Snapshot
   std::set<std::string> accounts;           ///< the data folders that were saved completely

@@ -1,4 +1,4 @@
-#include "cli/commands/backup/lost_versions.hpp"
+#include "cli/commands/backup/saved_deployments.hpp"
 
 #include <fmt/format.h>
 
@@ -40,6 +40,17 @@ Result<std::vector<std::string>> lost_versions(const Snapshot& snapshot) {
       lost.push_back(fmt::format("{} {}", service, short_hash(package)));
   }
   return lost;
+}
+
+std::set<std::string> stateless_services(const Snapshot& snapshot) {
+  std::set<std::string> services;
+  const SnapshotFile* const file = snapshot.find(deployments_file.file_name());
+  if (file == nullptr) return services;
+  const Result<DeploymentTable> table = deployments_in(file->read(DeploymentTable::max_bytes).value_or(""));
+  if (!table) return services;
+  for (const Deployment& each : table->deployments)
+    if (each.is_stateless()) services.insert(each.service);
+  return services;
 }
 
 }  // namespace p2p::backup
