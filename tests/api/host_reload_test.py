@@ -189,6 +189,42 @@ class Changes(NodeCase):
         self.wait_mark("mended")
         self.assertEqual(self.call("add"), 7)
 
+    def test_an_update_fails_if_the_state_is_not_handed_over_until_the_service_is_disabled_for_it(self):
+        folder = self.start(marked("plain"))
+        self.wait_mark("plain")
+        for word, body, cause in (("raises", "1 / 0", "ZeroDivisionError"), ("large", "return 'x' * 2**24", "too large"),
+                                  ("exits", "import os; os._exit(1)", "")):
+            with self.subTest(word):
+                replace(folder / "main.py", marked(word, f"    def hand_over(self): {body}\n")["main.py"])
+                self.wait_mark(word)
+                replace(folder / "main.py", marked("next")["main.py"])
+                self.assertIn(cause, self.wait_refusal("its state in memory was lost")["message"])
+                self.wait_mark(word)
+                for action in "disable", "enable":
+                    self.node.post(f"/admin/services/{self.name}/{action}")
+                self.wait_mark("next")
+
+    def test_the_state_is_handed_over_although_cleanup_fails(self):
+        members = """
+    async def cleanup(self):
+        raise OSError("already closed")
+
+    def hand_over(self):
+        return 7
+
+    def take_over(self, state):
+        self.got = state
+
+    @method()
+    async def state(self) -> int:
+        return self.got
+"""
+        folder = self.start(marked("one", members))
+        self.wait_mark("one")
+        replace(folder / "main.py", marked("two", members)["main.py"])
+        self.wait_mark("two")
+        self.assertEqual(self.call("state"), 7)
+
     def test_a_service_with_files_stops_first_unless_it_is_stateless(self):
         members = """
     async def initialize(self):

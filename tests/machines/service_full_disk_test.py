@@ -5,6 +5,7 @@ import unittest
 from testbed.systemd.machines import MachinesTest, wait_for
 
 FOLDERS = "/var/lib/p2p_admin /var/lib/p2p_admin-services /var/cache/p2p_admin-services"
+REDIS = '[program]\nrun = ["redis-server", "--port", "${PORT}", "--dir", "${DATA_DIR}", "--save", "3600 1"]\nport = 7000\n'
 
 
 class ServiceOnFullDisk(MachinesTest):
@@ -34,6 +35,19 @@ class ServiceOnFullDisk(MachinesTest):
 
         ctl.run("p2p_admin service backup db /root/db.tar && p2p_admin service restore db /root/db.tar")
         self.assertEqual(ctl.read(f"{data}/schema"), "migrated\nmigrated\n")
+
+    def test_redis_keeps_its_unsaved_rows_in_updates_and_is_not_stopped_while_its_own_disk_is_full(self) -> None:
+        ctl, = self.cluster(workers=0)
+        data, deploy = "/var/lib/p2p_admin-services/db@8001", "p2p_admin deploy /root/db --node coordinator-8001 --healthy-for 0s"
+        ctl.small_disk(data, 32)
+        ctl.put("/root/db/service.toml", REDIS)
+        ctl.run(f"{deploy} && redis-cli -p 7000 rpush rows first")
+        ctl.run(f"echo 2 >/root/db/version && {deploy} && redis-cli -p 7000 rpush rows second")
+        ctl.run(f"! cat /dev/zero >{data}/filler 2>/dev/null")
+        refused = ctl.run(f"echo 3 >/root/db/version && {deploy} 2>&1", code=7).out
+        self.assertIn("the disk of its data folder is full", refused)
+        ctl.run(f"rm {data}/filler && {deploy}")
+        self.assertEqual(ctl.run("redis-cli -p 7000 lrange rows 0 -1").out, "first\nsecond\n")
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ export declare class Life {
     begin(): Promise<void>;
     /** A class without BaseService may compare the argument with `this.config`, so that changes only afterwards. */
     change(config: Config): Promise<void>;
-    /** Returns the state for the next version. */
-    end(grace_ms: number): Promise<unknown>;
+    /** Returns the response to `shutdown`. */
+    end(grace_ms: number): Promise<object>;
 }
 export {};

@@ -4,6 +4,7 @@ exports.Life = void 0;
 // Life: runs a service from its constructor to cleanup().
 const node_fs_1 = require("node:fs");
 const background_1 = require("./background");
+const failure_1 = require("./failure");
 const metrics_1 = require("./metrics");
 const proxy_1 = require("./proxy");
 const scope_1 = require("./scope");
@@ -61,26 +62,34 @@ class Life {
             throw error;
         }
     }
-    /** Returns the state for the next version. */
+    /** Returns the response to `shutdown`. */
     async end(grace_ms) {
         await Promise.all([this.background.stop(grace_ms), this.#serving.finish(grace_ms)]);
-        const state = await this.#clean_up();
+        await this.#clean_up();
+        const response = await this.#hand_over();
         const unanswered = await this.peer.settle(LAST_CALLS_MS);
         if (unanswered > 0)
             this.log.logger.warn(`stopping cancels ${unanswered} of the service's own calls; await them in cleanup()`);
         this.metrics.flush();
-        return state;
+        return response;
     }
     async #clean_up() {
         try {
             await this.#run('cleanup');
-            const state = (await this.#run('hand_over')) ?? null;
-            (0, values_1.encode)(state, 'state');
-            return state;
         }
         catch (error) {
-            this.log.failure('cleanup() or hand_over() failed', error);
-            return null;
+            this.log.failure('cleanup() failed', error);
+        }
+    }
+    async #hand_over() {
+        try {
+            const state = (await this.#run('hand_over')) ?? null;
+            (0, values_1.encode)(state, 'state');
+            return { state };
+        }
+        catch (error) {
+            this.log.failure('hand_over() failed', error);
+            return { state: null, state_error: (0, failure_1.summary)(error) };
         }
     }
     #construct() {

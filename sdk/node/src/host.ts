@@ -86,7 +86,7 @@ export class Host {
 
   /** A service that has not started has nothing to clean up. */
   async #shut_down(id: number, grace_ms: number): Promise<void> {
-    await this.#answer(id, async () => ({ state: this.#is_ready ? await this.#life?.end(grace_ms) : null }));
+    await this.#answer(id, () => (this.#is_ready ? this.#life?.end(grace_ms) : { state: null }));
     this.#close(0);
   }
 

@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { Background } from './background';
 import type { Hooks } from './base_service';
 import type { Declaration } from './declaration';
+import { summary } from './failure';
 import type { Log } from './log';
 import { Metrics } from './metrics';
 import type { Peer } from './peer';
@@ -64,26 +65,34 @@ export class Life {
     }
   }
 
-  /** Returns the state for the next version. */
-  async end(grace_ms: number): Promise<unknown> {
+  /** Returns the response to `shutdown`. */
+  async end(grace_ms: number): Promise<object> {
     await Promise.all([this.background.stop(grace_ms), this.#serving.finish(grace_ms)]);
-    const state = await this.#clean_up();
+    await this.#clean_up();
+    const response = await this.#hand_over();
     const unanswered = await this.peer.settle(LAST_CALLS_MS);
     if (unanswered > 0)
       this.log.logger.warn(`stopping cancels ${unanswered} of the service's own calls; await them in cleanup()`);
     this.metrics.flush();
-    return state;
+    return response;
   }
 
-  async #clean_up(): Promise<unknown> {
+  async #clean_up(): Promise<void> {
     try {
       await this.#run('cleanup');
+    } catch (error) {
+      this.log.failure('cleanup() failed', error);
+    }
+  }
+
+  async #hand_over(): Promise<object> {
+    try {
       const state = (await this.#run('hand_over')) ?? null;
       encode(state, 'state');
-      return state;
+      return { state };
     } catch (error) {
-      this.log.failure('cleanup() or hand_over() failed', error);
-      return null;
+      this.log.failure('hand_over() failed', error);
+      return { state: null, state_error: summary(error) };
     }
   }
 

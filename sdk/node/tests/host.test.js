@@ -246,6 +246,29 @@ test('shutdown cancels what outlasts the grace period, says so, and hands over',
   assert.deepEqual(wire.all('metric')[0].counters, { stops: 1 });
 });
 
+test('shutdown says why there is no state, and hands over although cleanup() fails', async () => {
+  const fail = () => {
+    throw new Error('closed');
+  };
+  for (const [hand_over, expected] of [
+    [() => 7, { state: 7 }],
+    [fail, { state: null, state_error: 'closed' }],
+  ]) {
+    class Keeper extends Run {
+      cleanup() {
+        fail();
+      }
+      hand_over() {
+        return hand_over();
+      }
+    }
+    const [wire] = await start(Keeper);
+    await wire.tell({ id: 8, method: 'shutdown', params: { grace_ms: 5000 } });
+    await wire.pass(1);
+    assert.deepEqual(wire.response(8).result, expected);
+  }
+});
+
 test('while the node does not read, methods wait and dropped lines are counted', async () => {
   const [wire, { logger }] = await start();
   wire.backlog = 2 ** 25;

@@ -118,7 +118,7 @@ class Host:
         """Ends the service; one that has not started yet has nothing to clean up."""
         if self._life is None or self._starting.cancel():
             return {"state": None}
-        return {"state": await self._life.end(seconds)}
+        return await self._life.end(seconds)
 
     def _answer_with(self, id: int, work: Coroutine[Any, Any, Params]) -> asyncio.Task[None]:
         async def respond() -> None:

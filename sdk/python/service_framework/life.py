@@ -76,20 +76,23 @@ class Life:
     def resume_timers(self) -> None:
         self._runtime.background.resume_timers()
 
-    async def end(self, seconds: float) -> Any:
-        """Gives running calls up to `seconds` to end, and runs cleanup(). Returns the state for the next version."""
+    async def end(self, seconds: float) -> Params:
+        """Gives running calls up to `seconds` to end, and runs cleanup(). Returns the response to `shutdown`."""
         self._set_status(ServiceStatus.STOPPING)
         until = time.monotonic() + seconds
         await self._runtime.background.stop(seconds)
         await self._serving.finish(max(0.0, until - time.monotonic()))
-        state = None
         try:
             await self._run("cleanup")
-            state = to_send(await self._run("hand_over"), "state")
         except Exception as error:
-            self._log("cleanup() or hand_over() failed", error)
+            self._log("cleanup() failed", error)
+        try:
+            response = {"state": to_send(await self._run("hand_over"), "state")}
+        except Exception as error:
+            self._log("hand_over() failed", error)
+            response = {"state": None, "state_error": summary(error)}
         self._runtime.metrics.flush()
-        return state
+        return response
 
     async def _run(self, step: str, *arguments: Any) -> Any:
         """Runs a method of the life cycle, if the service has not used its name for something else. It may be an

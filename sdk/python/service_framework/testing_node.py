@@ -257,7 +257,7 @@ class SimulatedNode:
         await within(START_TIMEOUT, self._life.change(config))
 
     async def stop(self) -> Any:
-        return await within(STOP_TIMEOUT + START_TIMEOUT, self._life.end(STOP_TIMEOUT))
+        return (await within(STOP_TIMEOUT + START_TIMEOUT, self._life.end(STOP_TIMEOUT)))["state"]
 
     async def close(self) -> None:
         with self._undo:

@@ -258,9 +258,10 @@ Outcome<Answer> purge_service(const Request& request) {
 }
 
 Outcome<Answer> look_for_data(const Request& request) {
-  const Outcome<bool> found = has_files(names_of(request).state_folder);
+  const std::string folder = names_of(request).state_folder;
+  const Outcome<bool> found = has_files(folder);
   if (!found) return std::unexpected(found.error());
-  return Answer{.has_data = *found};
+  return Answer{.has_data = *found, .is_disk_full = free_room(folder) < room_to_start};
 }
 
 }  // namespace

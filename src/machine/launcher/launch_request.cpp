@@ -110,6 +110,7 @@ std::string encode_answer(const Outcome<Answer>& answer) {
       answer ? "ok " + std::to_string(answer->uid) + ' ' + std::to_string(answer->pid) + ' ' + answer->cgroup
              : std::string(error_prefix) + answer.error();
   if (answer && answer->has_data) line += " data";
+  if (answer && answer->is_disk_full) line += " full";
   std::ranges::replace_if(line, [](char c) { return c < ' ' || c > '~'; }, ' ');
   if (line.size() >= max_line_bytes) line = line.substr(0, max_line_bytes - 4) + "...";
   return line + '\n';
@@ -125,7 +126,8 @@ Outcome<Answer> parse_answer(std::string_view line) {
   take_number(rest, answer.uid);
   take_number(rest, answer.pid);
   answer.cgroup = take_word(rest);
-  answer.has_data = take_word(rest) == "data";
+  answer.has_data = rest.starts_with("data");
+  answer.is_disk_full = line.ends_with(" full\n");
   if (encode_answer(answer) != line)
     return std::unexpected("the launcher gave no valid answer; see: journalctl -u 'p2p-admin-launch*'");
   return answer;

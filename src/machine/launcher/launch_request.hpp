@@ -57,6 +57,7 @@ struct Answer {
   std::int32_t pid = 0;   ///< of the runner; 0: it does not run
   std::string cgroup{};   ///< as in /proc/PID/cgroup; empty if the unit has none
   bool has_data = false;
+  bool is_disk_full = false;  ///< of its data folder
 
   friend bool operator==(const Answer&, const Answer&) = default;
 };

@@ -22,7 +22,9 @@ TEST(Launcher, AQuestionAboutDataNamesNoPath) {
   EXPECT_EQ(parse_request("data 8001 shop\n"), (Request{Verb::data, 8001, "shop"}));
   for (const char* line : {"data 8001 ../shop\n", "data 8001 shop /etc\n", "data 8001 shop 1\n"})
     EXPECT_FALSE(parse_request(line)) << line;
-  EXPECT_EQ(parse_answer(encode_answer(Answer{.has_data = true})), Answer{.has_data = true});
+  for (const Answer& answer : {Answer{.has_data = true}, Answer{.is_disk_full = true},
+                               Answer{.has_data = true, .is_disk_full = true}})
+    EXPECT_EQ(parse_answer(encode_answer(answer)), answer);
 }
 
 TEST(Launcher, RefusesAnythingButANameAndIntegers) {

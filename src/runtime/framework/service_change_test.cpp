@@ -32,13 +32,37 @@ TEST_F(HandOver, without_state_to_hand_over_take_over_is_not_called) {
   EXPECT_EQ(node.count("take over a2"), 0);
 }
 
-TEST_F(HandOver, a_failed_hand_over_is_logged_and_the_new_version_serves) {
+TEST_F(HandOver, a_failed_hand_over_rejects_the_new_version_and_the_old_one_keeps_running) {
+  ServiceSettings stateful;
+  stateful.stateful = true;
+  for (const auto& [name, settings] : {std::pair{"a", ServiceSettings()}, std::pair{"b", stateful}}) {
+    const std::string service = name;
+    Plan old;
+    old.hand_over = []() -> Value { throw std::runtime_error("nothing left"); };
+    node.offer(service, service + "1", settings, std::move(old));
+    FakeCall running, held;
+    begin(running, service + "/slow");
+    node.offer(service, service + "2", settings);
+    begin(held, service + "/version");
+    node.executor.advance(2s);
+    EXPECT_TRUE(node.update(service).starts_with("hand_over() failed: unexpected exception: nothing left"));
+    EXPECT_EQ(held.response, "ok \"" + service + "1\"");
+    EXPECT_EQ(node.call(service + "/version"), held.response);
+    EXPECT_EQ(node.count("cleanup " + service + "1"), 0);
+  }
+}
+
+TEST_F(HandOver, an_update_fails_if_the_state_is_lost_after_cleanup) {
   Plan old;
   old.hand_over = []() -> Value { throw std::runtime_error("nothing left"); };
-  node.offer("a", "a1", std::move(old));
-  Plan next = hands_over(Value(1));
-  node.offer("a", "a2", std::move(next));
-  EXPECT_TRUE(node.log.has("hand_over() failed: nothing left")) << node.log.text();
+  node.offer("a", "a1", stop_first(), std::move(old));
+  node.offer("a", "a2", stop_first());
+  node.executor.advance(1s);
+  EXPECT_TRUE(node.update("a").starts_with("its state in memory was lost")) << node.update("a");
+  EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
+  node.services.disable("a", "disabled by the operator");
+  node.executor.advance(1s);
+  node.offer("a", "a2", stop_first());
   EXPECT_EQ(node.call("a/version"), R"(ok "a2")");
 }
 
@@ -72,6 +96,34 @@ TEST_F(StopFirst, the_old_version_has_ended_and_handed_over_before_the_new_one_s
   EXPECT_EQ(node.events, (Events{"start a1", "cleanup a1", "take over a2", "start a2", "destroy a1"}));
   EXPECT_EQ(got, Value(7));
   EXPECT_EQ(node.services.versions().leaked(), 0u);
+}
+
+TEST_F(StopFirst, a_version_that_becomes_stateful_stops_first_whatever_its_reload_mode_is) {
+  ServiceSettings settings;
+  settings.stateful = true;
+  settings.reload = ReloadMode::manual;
+  node.offer("a", "a1");
+  node.offer("a", "a2", settings);
+  node.executor.advance(1s);
+  EXPECT_EQ(node.events, (Events{"start a1", "cleanup a1", "start a2", "destroy a1"}));
+}
+
+TEST_F(StopFirst, a_version_is_not_stopped_while_the_disk_of_its_data_is_full) {
+  bool is_full = true;
+  node.services.look_for_data = [&](const std::string& folder, Job done) {
+    node.services.note_data(folder, true, is_full);
+    done();
+  };
+  node.offer("a", "a1", stop_first());
+  node.offer("a", "a2", stop_first());
+  node.executor.advance(1s);
+  EXPECT_TRUE(node.update("a").ends_with("the disk of its data folder is full")) << node.update("a");
+  EXPECT_EQ(node.count("cleanup a1"), 0);
+  EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
+  is_full = false;
+  node.offer("a", "a3", stop_first());
+  node.executor.advance(1s);
+  EXPECT_EQ(node.call("a/version"), R"(ok "a3")");
 }
 
 TEST_F(StopFirst, running_calls_end_on_the_old_version_and_new_ones_are_held_for_the_new_one) {

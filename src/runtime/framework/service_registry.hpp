@@ -74,10 +74,13 @@ class ServiceRegistry {
   void disable(const std::string& folder, std::string why, ServiceSlot::Lease lease = {});
   /// Called when a service has stopped after `remove` or `disable`.
   std::function<void(const std::string& folder)> on_withdrawn;
-  /// Asked before a version starts beside the running one. It passes what it finds to `note_data`, and then runs `done`.
+  /// Asked before the running version is replaced. It passes what it finds to `note_data`, and then runs `done`.
   std::function<void(const std::string& folder, Job done)> look_for_data;
-  void note_data(const std::string& folder, bool has_data) {
-    if (ServiceSlot* const at = slots_.of_folder(folder)) at->has_data = has_data;
+  void note_data(const std::string& folder, bool has_data, bool is_disk_full = false) {
+    ServiceSlot* const at = slots_.of_folder(folder);
+    if (at == nullptr) return;
+    at->has_data = has_data;
+    at->is_data_disk_full = is_disk_full;
   }
   /// Asked before each start of a stateful service, once its previous version has ended.
   std::function<void(const std::string& folder, LiveService::Admitted done)> admit_stateful;
@@ -183,6 +186,7 @@ class ServiceRegistry {
   void retire_program(Slot& at, std::unique_ptr<LiveService> before);
 
   // Stopping the running version first.
+  void halt_for_update(Slot& at);
   void halt_running(Slot& at);
   void on_halted(Slot& at, LiveService::End end);
   void roll_back(Slot& at, FailureReason reason);

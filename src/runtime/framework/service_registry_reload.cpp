@@ -17,33 +17,16 @@
 
 #include "base/files/free_room.hpp"
 #include "base/files/transient_error.hpp"
+#include "framework/handed_state.hpp"
 #include "framework/poll_until.hpp"
 #include "framework/service_registry.hpp"
 
 namespace p2p {
 namespace {
 
-constexpr std::chrono::milliseconds slow_hand_over{100};  // it blocks the main loop
 constexpr std::chrono::milliseconds holder_check{50};  // while the folder that must give up the name is busy
 constexpr std::chrono::seconds old_version_wait{5};    // for its cleanup()
 constexpr std::chrono::seconds move_retry_pause{30};
-
-/// Whether no other version may run beside this one.
-bool runs_alone(const std::unique_ptr<LiveService>& live) {
-  return live && (live->settings().exclusive || live->settings().stateful);
-}
-
-/// Whether its settings ask for "stop-first", as opposed to its data or its hand_over().
-bool asks_to_stop_first(const ServiceSlot& at) {
-  return at.candidate->settings().reload == ReloadMode::stop_first || at.running->program() != nullptr ||
-         runs_alone(at.running) || runs_alone(at.candidate);
-}
-
-/// Without "stop-first", a service inside the node relies on this order: hand_over() precedes its cleanup(), which may clear
-/// the state, and take_over() follows its initialize(), which may reset it.
-bool transfers_while_running(LiveService& live) {
-  return live.instance().isolation() == "in_process" && live.settings().reload != ReloadMode::stop_first;
-}
 
 /// Why the slot's service cannot have this name, or empty.
 std::string service_name_problem(const ServiceSlot& at, const std::string& name, bool is_builtin) {
@@ -56,46 +39,13 @@ std::string service_name_problem(const ServiceSlot& at, const std::string& name,
   return {};
 }
 
-/// On a full disk, neither the new version nor the stopped one could start.
-std::optional<FailureReason> lack_of_room_to_start(const Result<std::string>& data_dir) {
-  const std::string trouble = data_dir ? disk_error(*data_dir, room_to_start) : data_dir.error().message();
+/// On a full disk, the running version could not save its data, and neither it nor the new one could start.
+std::optional<FailureReason> lack_of_room(const ServiceSlot& at, const Result<std::string>& data_dir) {
+  std::string trouble = data_dir ? disk_error(*data_dir, room_to_start) : data_dir.error().message();
+  if (trouble.empty() && at.is_data_disk_full) trouble = "the disk of its data folder is full";
   if (trouble.empty()) return std::nullopt;
   return FailureReason{"load", "it was not stopped, because it might not start again: " + trouble, {}, 0, 0,
                        {}};
-}
-
-/// Passes the handed-over state to `to`, if there is any.
-std::optional<FailureReason> restore_state(ServiceSlot& at, LiveService& to) {
-  if (at.handed_over_state.is_null()) return std::nullopt;
-  try {
-    // Without a running version, which could hand it over again, the state is kept: if `to` fails, the next
-    // one gets it.
-    to.instance().object().take_over(at.running == nullptr ? at.handed_over_state
-                                                           : std::exchange(at.handed_over_state, Value()));
-  } catch (...) {
-    return FailureReason{
-        "take_over", "take_over() failed: " + marked_exception_text(std::current_exception()), {}, 0, 0, {}};
-  }
-  return std::nullopt;
-}
-
-/// If hand_over() throws, the successor starts without a state.
-void save_state(ServiceSlot& at, LiveService& from, const Clock& clock, Log& log) {
-  const Instant before = clock.now();
-  try {
-    at.handed_over_state = from.instance().object().hand_over();
-  } catch (...) {
-    at.handed_over_state = Value();
-    log.error("Service." + at.service,
-              "hand_over() failed: {}; the new version of the service starts without the old version's state",
-              exception_text(std::current_exception()));
-  }
-  if (const auto took = clock.now() - before; took > slow_hand_over)
-    log.warn(
-        "Service." + at.service,
-        "hand_over() took {:.0f} ms, during which the node's main thread was blocked; make it faster, or "
-        "hand over less state",
-        milliseconds(took));
 }
 
 void add_port_conflict_hint(const ServiceSlot& at, FailureReason& failure) {
@@ -251,8 +201,8 @@ void ServiceRegistry::try_start(Slot& at) {
   if (!find_cycle(all, at.service).empty()) return reject_cycle(all);
   if (const auto waits_for = waits_.missing_dependencies(at); !waits_for.empty())
     return waits_.continue_wait(at, waits_for);
-  const ServiceSettings& next = at.candidate->settings();
-  if (at.running == nullptr || !look_for_data || next.is_stateless || next.reload == ReloadMode::stop_first)
+  at.is_data_disk_full = false;
+  if (at.running == nullptr || !look_for_data || at.candidate->settings().is_stateless)
     return replace_running(at);
   at.activity = Activity::pausing;
   at.step = "look for data";
@@ -268,23 +218,21 @@ void ServiceRegistry::try_start(Slot& at) {
 void ServiceRegistry::replace_running(Slot& at) {
   if (at.is_program) return start_program(at);
   if (at.running == nullptr) return start(at, Activity::starting);
-  if (at.stops_before(at.candidate->settings()) || asks_to_stop_first(at))
-    return finisher_.halt_after_calls(at);
+  if (at.stops_before(at.candidate->settings())) return finisher_.halt_after_calls(at);
   if (at.candidate->settings().reload != ReloadMode::overlap) return pause_.pause_running(at);
   start(at, Activity::starting);
 }
 
 void ServiceRegistry::on_calls_finished(Slot& at) {
-  if (at.candidate == nullptr || asks_to_stop_first(at)) return halt_running(at);
+  if (at.candidate == nullptr) return halt_running(at);
+  if (at.asks_to_stop_before(at.candidate->settings())) return halt_for_update(at);
   CallFinisher::end_finishing(at);
   pause_.pause_running(at);
 }
 
 void ServiceRegistry::on_paused(Slot& at) {
   if (!at.stops_before(at.candidate->settings())) return start(at, Activity::starting);
-  if (auto failure = lack_of_room_to_start(dependencies_.data_dir(at.service)))
-    return on_initialized(at, std::move(failure));
-  halt_running(at);
+  halt_for_update(at);
 }
 
 /// Rejects every service that is part of a dependency cycle: none of them can start first.
@@ -349,10 +297,9 @@ void ServiceRegistry::start_program(Slot& at) {
 
 void ServiceRegistry::on_prechecked(Slot& at, std::optional<FailureReason> failure) {
   if (at.queued != nullptr) return start_queued_change(at);  // one interruption instead of two
-  const bool is_update = at.running != nullptr && (at.origin == Origin::folder || at.on_refusal);
-  if (!failure && is_update) failure = lack_of_room_to_start(dependencies_.data_dir(at.service));
   if (failure) return on_initialized(at, std::move(failure));
   if (at.running == nullptr) return start(at, Activity::starting);
+  if (at.origin == Origin::folder || at.on_refusal) return halt_for_update(at);
   halt_running(at);
 }
 
@@ -429,7 +376,9 @@ void ServiceRegistry::start_queued_change(Slot& at) {
 /// New calls go to the candidate from here on. `rolled_back`: it is the previous version, so the reason why its
 /// successor was rejected stays.
 void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
-  if (at.running != nullptr) save_state(at, *at.running, executor_.clock(), log_);
+  if (at.running != nullptr)
+    if (auto failure = save_state(at, *at.running, executor_.clock(), log_))
+      return reject_for_state(at, *std::move(failure));
   if (at.running != nullptr || transfers_while_running(*at.candidate))
     if (auto failure = restore_state(at, *at.candidate)) {
       if (at.running != nullptr || at.halted != nullptr) return reject_for_state(at, *std::move(failure));
@@ -572,6 +521,17 @@ bool ServiceRegistry::restart(const std::string& folder) {
   return true;
 }
 
+/// Rejects the candidate instead, if stopping the running version would lose its data or its state.
+void ServiceRegistry::halt_for_update(Slot& at) {
+  std::optional<FailureReason> failure = lack_of_room(at, dependencies_.data_dir(at.service));
+  if (!failure && transfers_while_running(*at.running))
+    failure = save_state(at, *at.running, executor_.clock(), log_);
+  if (!failure) return halt_running(at);
+  CallFinisher::end_finishing(at);
+  at.is_paused = true;  // so that the calls that are held return to the running version
+  on_initialized(at, std::move(failure));
+}
+
 /// From here until the successor runs, new calls wait. Without a candidate, this is a restart.
 void ServiceRegistry::halt_running(Slot& at) {
   CallFinisher::end_finishing(at);
@@ -579,8 +539,6 @@ void ServiceRegistry::halt_running(Slot& at) {
   at.applying.reset();
   at.step = "stop the running version";
   at.held_generation = at.running->generation();
-  if (at.candidate != nullptr && transfers_while_running(*at.running))
-    save_state(at, *at.running, executor_.clock(), log_);
   at.halted = std::move(at.running);
   publisher_.publish(at, ServiceStatus::starting);
   log_.info("Registry", "{}: stopping the running version first{}", at.service,
@@ -593,8 +551,12 @@ void ServiceRegistry::halt_running(Slot& at) {
 
 void ServiceRegistry::on_halted(Slot& at, LiveService::End end) {
   const bool is_restart = std::exchange(at.activity, Activity::idle) == Activity::restarting;
-  if (at.halted->program() != nullptr || at.has_data || runs_alone(at.halted) || runs_alone(at.candidate))
+  const auto is_alone = [](const std::unique_ptr<LiveService>& live) {
+    return live != nullptr && live->settings().runs_alone();
+  };
+  if (at.halted->program() != nullptr || at.has_data || is_alone(at.halted) || is_alone(at.candidate))
     at.halted->instance().kill_process();
+  const bool owes_state = at.halted->instance().has_hand_over() && !transfers_while_running(*at.halted);
   // A version that may still run stays mapped, and has no state to hand over.
   if (end != LiveService::End::halted) versions_.leak(std::move(at.halted));
   if (at.order != Order::run || is_stopping_ || (at.candidate == nullptr && !is_restart)) {
@@ -602,14 +564,15 @@ void ServiceRegistry::on_halted(Slot& at, LiveService::End end) {
     return start_queued_change(at);
   }
   if (is_restart) return restart_halted(at, Activity::starting);
+  std::optional<FailureReason> failure;
+  if (at.halted == nullptr && owes_state) failure = lost_state(at, "the old version did not stop in time");
   if (at.halted != nullptr && !transfers_while_running(*at.halted))
-    save_state(at, *at.halted, executor_.clock(), log_);
-  if (at.halted != nullptr && !transfers_while_running(*at.candidate))
-    if (auto failure = restore_state(at, *at.candidate)) {
-      versions_.retire(std::move(at.candidate), false, {});
-      return roll_back(at, *std::move(failure));
-    }
-  start(at, Activity::starting);
+    failure = save_state(at, *at.halted, executor_.clock(), log_);
+  if (!failure && at.halted != nullptr && !transfers_while_running(*at.candidate))
+    failure = restore_state(at, *at.candidate);
+  if (!failure) return start(at, Activity::starting);
+  versions_.retire(std::move(at.candidate), false, {});
+  roll_back(at, *std::move(failure));
 }
 
 /// The successor of a halted version has failed: starts the halted one again.

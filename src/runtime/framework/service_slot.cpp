@@ -76,9 +76,13 @@ Value process_json(const ProgramProcess& process, const ProgramSettings& setting
 
 bool ServiceSlot::stops_before(const ServiceSettings& next) const {
   if (running == nullptr) return false;
-  const ServiceSettings& own = running->settings();
-  return next.reload == ReloadMode::stop_first || own.exclusive || own.stateful ||
-         (has_data && !next.is_stateless) || running->instance().has_hand_over();
+  return asks_to_stop_before(next) || (has_data && !next.is_stateless) || running->instance().has_hand_over();
+}
+
+bool ServiceSlot::asks_to_stop_before(const ServiceSettings& next) const {
+  const bool changes_kind = running->program() != nullptr && !next.process.program;
+  return next.reload == ReloadMode::stop_first || changes_kind || next.runs_alone() ||
+         running->settings().runs_alone();
 }
 
 bool ServiceSlot::is_called_by_folder() const noexcept {

@@ -111,8 +111,9 @@ struct ServiceSlot {
   std::string problem;          ///< in the folder, which does not keep the service from running
   std::string program;          ///< digest of its files; empty for the built-in service
   bool has_data = false;        ///< its data folder had files at the last look
-  bool has_page = false;        ///< the folder has a page for browsers
-  bool pending = false;         ///< the folder has changed and waits for the operator's reload
+  bool is_data_disk_full = false;  ///< likewise; only known for a service with its own account
+  bool has_page = false;           ///< the folder has a page for browsers
+  bool pending = false;            ///< the folder has changed and waits for the operator's reload
   std::string loaded_at;
   std::vector<Instant> failures;               ///< times of failed starts
   ServiceSettings::Restart restart_policy;     ///< limits for retries
@@ -174,6 +175,8 @@ struct ServiceSlot {
   /// Whether the running version has to end before one with these settings starts: because of either's settings, or because
   /// two versions would write to the same files or to separate states.
   [[nodiscard]] bool stops_before(const ServiceSettings& next) const;
+  /// Whether the settings alone demand that. Its running timers are cancelled then, instead of being awaited.
+  [[nodiscard]] bool asks_to_stop_before(const ServiceSettings& next) const;
   /// Whether calls may name the folder instead of the service.
   [[nodiscard]] bool is_called_by_folder() const noexcept;
   /// Whether nothing is in progress, so that the reported state is final until something happens.

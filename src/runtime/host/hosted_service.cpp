@@ -1,6 +1,7 @@
 #include "host/hosted_service.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 
 #include <fmt/compile.h>
 
@@ -68,7 +69,8 @@ void check(const MethodInfo& method, Value& arguments) { check_arguments(method,
 
 }  // namespace
 
-HostedService::HostedService(const DeclaredService& declared, ServiceHost& host) : host_(host) {
+HostedService::HostedService(const DeclaredService& declared, ServiceHost& host)
+    : host_(host), has_hand_over_(declared.hand_over) {
   info = declared.info;
   for (MethodInfo method : declared.methods) {
     std::erase_if(declared_methods(),
@@ -144,14 +146,26 @@ Task<> HostedService::cleanup() {
   if (host_.has_ended()) co_return;
   // The host's tasks and its cleanup() share the time.
   const auto grace = std::max<std::chrono::milliseconds>(std::chrono::seconds(5), stop_timeout / 2);
-  const Value response = co_await request("shutdown", Value{{"grace_ms", grace.count()}});
-  state_ = response["state"];
+  try {
+    const Value response = co_await request("shutdown", Value{{"grace_ms", grace.count()}});
+    state_ = response["state"];
+    state_error_ = response["state_error"].is_string() ? response["state_error"].as_string() : "";
+  } catch (const std::exception& error) {
+    state_error_ = error.what();
+    throw;
+  }
   if (has_handed_over_ && !state_.is_null())
     logger.warning(
         "the old version's state was discarded, because its host has not declared \"hand_over\" in `hello`");
   HostCall end(host_, runtime(), co_await this_call());
   end.wait_for_exit();
   while (!end.is_done()) co_await end.next_event();
+}
+
+Value HostedService::hand_over() {
+  has_handed_over_ = true;
+  if (has_hand_over_ && !state_error_.empty()) throw std::runtime_error(state_error_);
+  return std::move(state_);
 }
 
 Task<> HostedService::config_changed() { (void)co_await request("config", Value{{"config", config}}); }

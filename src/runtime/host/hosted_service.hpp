@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <functional>
+#include <string>
 
 #include <p2p/service.hpp>
 
@@ -25,11 +26,9 @@ class HostedService : public BaseService {
   Task<> initialize() override;
   Task<> cleanup() override;
   Task<> config_changed() override;
-  /// The state from the process's response to `shutdown`, so only available after cleanup().
-  Value hand_over() override {
-    has_handed_over_ = true;
-    return std::move(state_);
-  }
+  /// The state from the process's response to `shutdown`, so only available after cleanup(). Throws if the process has
+  /// declared a state, and has not sent it.
+  Value hand_over() override;
   void take_over(Value state) override { state_ = std::move(state); }
 
   std::chrono::milliseconds stop_timeout{0};  ///< the time limit of cleanup()
@@ -49,7 +48,8 @@ class HostedService : public BaseService {
 
   ServiceHost& host_;
   Value state_;
-  bool has_handed_over_ = false;
+  bool has_hand_over_ = false, has_handed_over_ = false;
+  std::string state_error_ = "its process ended, or did not respond within timeouts.stop";
 };
 
 }  // namespace p2p

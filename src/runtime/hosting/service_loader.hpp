@@ -80,7 +80,8 @@ class ServiceLoader {
 
   struct DataLook {
     bool has_files = false;
-    bool is_costly = false;  ///< the launcher had to be asked
+    bool is_costly = false;     ///< the launcher had to be asked
+    bool is_disk_full = false;  ///< only the launcher reports that
   };
   using DataDone = std::move_only_function<void(Result<DataLook>)>;
   /// Finds out whether the service has data on this node right now, under whichever account. It need not run, or even be

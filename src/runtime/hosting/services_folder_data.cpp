@@ -37,7 +37,7 @@ void ServicesFolder::look_before_update(const std::string& folder, Job done) {
 
 void ServicesFolder::look_for_data(const std::string& folder, DataDone done) {
   done = [this, folder, take = std::move(done)](Result<DataLook> found) mutable {
-    if (found) registry_.note_data(folder, found->has_files);
+    if (found) registry_.note_data(folder, found->has_files, found->is_disk_full);
     take(std::move(found));
   };
   const ServiceSlot* const slot = registry_.find_folder(folder);
@@ -52,13 +52,15 @@ void ServicesFolder::look_for_data(const std::string& folder, DataDone done) {
       [this, folder, done = std::move(done)](const launcher::Outcome<std::optional<bool>>& shared) mutable {
         if (!shared) return done(fail(Errc::unavailable, shared.error()));
         if (const std::optional<bool> found = *shared) return done(DataLook{.has_files = *found});
-        ask_launcher(loop_, {launcher::Verb::data, settings_.accounts.port, folder},
-                     [alive = std::weak_ptr(alive_),
-                      respond = std::move(done)](const launcher::Outcome<launcher::Answer>& answer) mutable {
-                       if (alive.expired()) return;
-                       if (!answer) return respond(fail(Errc::unavailable, answer.error()));
-                       respond(DataLook{.has_files = answer->has_data, .is_costly = true});
-                     });
+        ask_launcher(
+            loop_, {launcher::Verb::data, settings_.accounts.port, folder},
+            [alive = std::weak_ptr(alive_),
+             respond = std::move(done)](const launcher::Outcome<launcher::Answer>& answer) mutable {
+              if (alive.expired()) return;
+              if (!answer) return respond(fail(Errc::unavailable, answer.error()));
+              respond(DataLook{
+                  .has_files = answer->has_data, .is_costly = true, .is_disk_full = answer->is_disk_full});
+            });
       });
 }
 

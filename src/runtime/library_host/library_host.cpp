@@ -1,11 +1,13 @@
 #include "library_host/library_host.hpp"
 
 #include <filesystem>
+#include <stdexcept>
 
 #include <unistd.h>
 
 #include "base/memory/returned_memory.hpp"
 #include "framework/declared_methods.hpp"
+#include "framework/service_task.hpp"
 #include "host/declared_service.hpp"
 #include "hosting/libraries/library.hpp"
 #include "model/trace_context.hpp"
@@ -302,13 +304,14 @@ void LibraryHost::respond_after_timers(std::int64_t id) {
 
 void LibraryHost::shut_down(std::int64_t id) {
   parts_->live->halt([this, id](LiveService::End end) {
-    Value state;
-    if (end == LiveService::End::halted) try {
-        state = parts_->live->instance().object().hand_over();
-      } catch (const std::exception& error) {
-        log_.error("Service." + parts_->live->name(), "hand_over() failed: {}", error.what());
-      }
-    channel_->send_response(id, Value{{"state", std::move(state)}});
+    Value response{{"state", Value()}};
+    try {
+      if (end != LiveService::End::halted) throw std::runtime_error("the service did not stop in time");
+      response.set("state", parts_->live->instance().object().hand_over());
+    } catch (...) {
+      response.set("state_error", exception_text(std::current_exception()));
+    }
+    channel_->send_response(id, std::move(response));
     if (end == LiveService::End::halted) instance_ = parts_->live->release();
     stop_when_sent();
   });
