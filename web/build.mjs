@@ -10,7 +10,7 @@ const to = process.argv[2] ?? join(here, 'dist');
 const inside = ['preact', '@preact/signals-core', '@preact/signals', 'uplot', '@xterm/xterm', '@xterm/addon-fit', 'lucide', '@fontsource-variable/inter'];
 
 // xterm.js writes inline styles, which the page's Content-Security-Policy forbids. These edits make it use the CSS object
-// model instead; src/xterm.ts defines the element.
+// model instead; src/terminal/xterm.ts defines the element.
 const xtermEdits = [
   [/createElement\("style"\)/g, 'createElement("adopted-style")', 3],
   [/\.setAttribute\("style",/g, '.style.cssText=(', 1],
@@ -30,7 +30,7 @@ const withoutInlineStyles = {
 
 await mkdir(to, { recursive: true });
 await build({
-  entryPoints: { app: join(here, 'src/main.tsx'), xterm: join(here, 'src/xterm.ts') },
+  entryPoints: { app: join(here, 'src/main.tsx'), xterm: join(here, 'src/terminal/xterm.ts') },
   plugins: [withoutInlineStyles],
   outdir: to,
   bundle: true,

@@ -1,4 +1,4 @@
-"""Generates web/src/openapi.d.ts from /openapi.json of the built program (./p2p_admin, or P2P_ADMIN).
+"""Generates web/src/api/openapi.d.ts from /openapi.json of the built program (./p2p_admin, or P2P_ADMIN).
 
 The file is committed, so that web/ can be checked without the program. Its first line has a digest of its input and its text,
 which --check compares without npm."""
@@ -17,7 +17,7 @@ from testbed.local.node import Node
 HERE = pathlib.Path(__file__).resolve().parent
 
 
-TYPES = HERE.parents[1] / "web/src/openapi.d.ts"
+TYPES = HERE.parents[1] / "web/src/api/openapi.d.ts"
 COMMAND = "tests/run.py tests/openapi/dashboard_types.py"
 
 

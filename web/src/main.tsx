@@ -7,10 +7,10 @@ import {
 import { render } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import './style.css';
-import './phone.css';
-import { clusterColour, clusterTitle } from './cluster_title.ts';
-import { lostSince, nodes, start } from './live.ts';
+import './styles/style.css';
+import './styles/phone.css';
+import { clusterColour, clusterTitle } from './cluster/cluster_title.ts';
+import { lostSince, nodes, start } from './cluster/live.ts';
 import { Access } from './pages/access.tsx';
 import { Api } from './pages/api.tsx';
 import { Audit } from './pages/audit.tsx';
@@ -41,13 +41,13 @@ import { ClusterTitle } from './parts/cluster_title.tsx';
 import { Dialog, Question } from './parts/dialog.tsx';
 import { Icon } from './parts/icon.tsx';
 import { Empty } from './parts/problem.tsx';
-import { problems, type Trouble } from './problems.ts';
-import { link, parameter, route, setParameters } from './route.ts';
-import { begin, session } from './session.ts';
-import { callbackPath } from './sso.ts';
-import { chosenLanguage, language, texts } from './texts.ts';
-import { pageTitle } from './title.ts';
-import { clock, dateAndTime, hourAndMinute } from './units.ts';
+import { problems, type Trouble } from './problems/problems.ts';
+import { link, parameter, route, setParameters } from './base/route.ts';
+import { begin, session } from './access/session.ts';
+import { callbackPath } from './access/sso.ts';
+import { chosenLanguage, language, texts } from './base/texts.ts';
+import { pageTitle } from './base/title.ts';
+import { clock, dateAndTime, hourAndMinute } from './base/units.ts';
 
 const t = texts({
   en: {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { contrastOf, isColour, textColourOn } from '../src/contrast.ts';
+import { contrastOf, isColour, textColourOn } from '../src/cluster/contrast.ts';
 
 test('contrast has the values of WCAG', () => {
   assert.equal(contrastOf('#000000', '#ffffff').toFixed(2), '21.00');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { copiesOf, tilesOf } from '../src/placement.ts';
+import { copiesOf, tilesOf } from '../src/services/placement.ts';
 
 const machine = (node_id: string, services: string[], status: 'alive' | 'dead' = 'alive') => ({ node_id, services, status, state: 'ready' });
 const problem = (code: string, service: string, nodes: string[], machine = true) => ({ severity: 'problem' as const, kind: '', code, scope: { machine, service }, nodes });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { groupProblems } from '../src/problem_groups.ts';
+import { groupProblems } from '../src/problems/problem_groups.ts';
 
 const row = (code: string, service: string, text: string, more = {}) =>
   ({ severity: 'problem' as const, kind: '', code, scope: { machine: true, service }, caused_by: null, text, hint: '', nodes: ['web-1'], ...more });

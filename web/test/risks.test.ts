@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { ApiError, type Problem } from '../src/api.ts';
-import { type Deployment, replacedVersion } from '../src/deployments.ts';
-import { namesOf, planWithRisks } from '../src/risks.ts';
+import { ApiError, type Problem } from '../src/api/api.ts';
+import { type Deployment, replacedVersion } from '../src/services/deployments.ts';
+import { namesOf, planWithRisks } from '../src/api/risks.ts';
 
 const refusal = (...names: string[]) => new ApiError({ title: 'Conflict', status: 409, reason: 'risk', risks: names.map((accept) => ({ accept, text: accept })) } as Problem);
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import './browser_globals.ts';
-import { flagsText, machinesText, variableText } from '../src/selection_text.ts';
+import { flagsText, machinesText, variableText } from '../src/machines/selection_text.ts';
 
 test('a selection reads as words', () => {
   assert.equal(machinesText({}), 'all machines');

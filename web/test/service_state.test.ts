@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { headlineOf } from '../src/service_state.ts';
+import { headlineOf } from '../src/services/service_state.ts';
 
 const shop = { name: 'shop', status: 'running', total: 3, running: 3, health: { state: 'healthy', copies: 3 } };
 const problem = (code: string, service = 'shop', severity: 'problem' | 'warning' = 'problem') => ({ severity, code, scope: { machine: true, service } });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { versionName } from '../src/version_name.ts';
+import { versionName } from '../src/services/version_name.ts';
 
 const namesOf = (...copies: [version: string | null, program: string][]) => {
   const all = copies.map(([version, program]) => ({ version, program }));

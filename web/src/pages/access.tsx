@@ -1,13 +1,13 @@
 // Who may do what.
-import type { Schemas } from '../api.ts';
+import type { Schemas } from '../api/api.ts';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
-import { link } from '../route.ts';
-import { mayByRoleOrRule, ownRules } from '../rules.ts';
-import { hasKey, isLocal, logOut, may, type Session, session } from '../session.ts';
-import { texts } from '../texts.ts';
-import type { User } from '../tokens.ts';
-import { dateAndTime } from '../units.ts';
+import { link } from '../base/route.ts';
+import { mayByRoleOrRule, ownRules } from '../access/rules.ts';
+import { hasKey, isLocal, logOut, may, type Session, session } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
+import type { User } from '../access/tokens.ts';
+import { dateAndTime } from '../base/units.ts';
 import { OwnRules } from './own_rules.tsx';
 import { Rules } from './rules.tsx';
 import { SsoState } from './sso_state.tsx';

@@ -1,16 +1,16 @@
 // All routes and methods of the HTTP API, out of /openapi.json, to read and to try.
 import { useState } from 'preact/hooks';
 
-import { ApiError, type Json, send } from '../api.ts';
-import { parseExact } from '../exact_json.ts';
-import type { Schema } from '../model.ts';
+import { ApiError, type Json, send } from '../api/api.ts';
+import { parseExact } from '../api/exact_json.ts';
+import type { Schema } from '../api/model.ts';
 import { Field } from '../parts/form.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { ValueView } from '../parts/value.tsx';
-import { parameter, setParameters } from '../route.ts';
-import { texts } from '../texts.ts';
+import { parameter, setParameters } from '../base/route.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: { title: 'API', about: 'These are all routes of the HTTP API, which the dashboard and the command line also use. OpenAPI document:', send: 'Send', body: 'Body', answer: 'Responses', find: 'Search', none: 'No routes match.' },

@@ -1,9 +1,9 @@
 // Who did what, where and when, on all nodes. Each look is recorded as well, so the list is asked for only on request.
 import { useEffect, useState } from 'preact/hooks';
 
-import { getExact } from '../api.ts';
-import { type AuditEntry, type AuditList, recordingOf, textOfAct, whoDid, withMergedShells } from '../audit.ts';
-import { nodes } from '../live.ts';
+import { getExact } from '../api/api.ts';
+import { type AuditEntry, type AuditList, recordingOf, textOfAct, whoDid, withMergedShells } from '../records/audit.ts';
+import { nodes } from '../cluster/live.ts';
 import { AuditFacts, factsOf } from '../parts/audit_facts.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Missing, Reasons } from '../parts/missing.tsx';
@@ -12,11 +12,11 @@ import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { link, parameter, setParameters } from '../route.ts';
-import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
-import { may } from '../session.ts';
-import { texts } from '../texts.ts';
-import { clockOrDate } from '../units.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { allowedMachines, mayByRoleOrRule } from '../access/rules.ts';
+import { may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
+import { clockOrDate } from '../base/units.ts';
 
 const t = texts({
   en: {

@@ -1,13 +1,13 @@
 // Calls one method on many nodes, and shows who answered what.
 import { useRef, useState } from 'preact/hooks';
 
-import { isRefusal, type Schemas } from '../api.ts';
-import { ApiError } from '../api.ts';
-import { broadcast, grouped, type Row } from '../broadcast.ts';
-import { commandWords, type Parameters } from '../call.ts';
-import { jsonText } from '../exact_json.ts';
-import { nodes } from '../live.ts';
-import type { Method } from '../model.ts';
+import { isRefusal, type Schemas } from '../api/api.ts';
+import { ApiError } from '../api/api.ts';
+import { broadcast, grouped, type Row } from '../calls/broadcast.ts';
+import { commandWords, type Parameters } from '../calls/call.ts';
+import { jsonText } from '../api/exact_json.ts';
+import { nodes } from '../cluster/live.ts';
+import type { Method } from '../api/model.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { Fields, givenParameters, SecretSwitch, shownParameters } from '../parts/form.tsx';
 import { Icon } from '../parts/icon.tsx';
@@ -19,10 +19,10 @@ import { lookOf, Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
 import { ValueView } from '../parts/value.tsx';
-import { parameter, setParameters } from '../route.ts';
-import { allowedMachines } from '../rules.ts';
-import { csv, download } from '../table_file.ts';
-import { number, texts } from '../texts.ts';
+import { parameter, setParameters } from '../base/route.ts';
+import { allowedMachines } from '../access/rules.ts';
+import { csv, download } from '../base/table_file.ts';
+import { number, texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

@@ -3,9 +3,9 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { forgetSession } from '../session.ts';
-import { callbackPath, finishSso, startSso, takeAttempt } from '../sso.ts';
-import { texts } from '../texts.ts';
+import { forgetSession } from '../access/session.ts';
+import { callbackPath, finishSso, startSso, takeAttempt } from '../access/sso.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: { busy: 'Logging in …', refused: 'The login has failed', done: 'You are logged in', again: 'Start the login again', open: 'Open the dashboard' },

@@ -1,7 +1,7 @@
 // What should run where, what does, and who said so; of one service also its rollout, step by step.
 import { useState } from 'preact/hooks';
-import { path, type Schemas } from '../api.ts';
-import { copyCount, type DeployedNode, type Deployment, differing, isRolling, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../deployments.ts';
+import { path, type Schemas } from '../api/api.ts';
+import { copyCount, type DeployedNode, type Deployment, differing, isRolling, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../services/deployments.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { Back, WarningIcon } from '../parts/icon.tsx';
@@ -12,13 +12,13 @@ import { Problems } from '../parts/problem_list.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { repairTitle } from '../repairs.tsx';
-import { planRollback, whyNoRollback } from '../rollback.tsx';
-import { link } from '../route.ts';
-import { mayByRoleOrRule } from '../rules.ts';
-import { machinesText } from '../selection_text.ts';
-import { texts } from '../texts.ts';
-import { dateAndTime, duration } from '../units.ts';
+import { repairTitle } from '../problems/repairs.tsx';
+import { planRollback, whyNoRollback } from '../services/rollback.tsx';
+import { link } from '../base/route.ts';
+import { mayByRoleOrRule } from '../access/rules.ts';
+import { machinesText } from '../machines/selection_text.ts';
+import { texts } from '../base/texts.ts';
+import { dateAndTime, duration } from '../base/units.ts';
 
 const t = texts({
   en: {

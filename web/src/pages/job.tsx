@@ -1,5 +1,5 @@
 // One job: how far each node is, and its output as it comes. The address names the job, so a reload goes on with it.
-import { equalOutputs, type Job, type JobNode, type Output } from '../jobs.ts';
+import { equalOutputs, type Job, type JobNode, type Output } from '../jobs/jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { CancelButton, ConnectionNote, useJob } from '../parts/followed_job.tsx';
 import { Back, WarningIcon } from '../parts/icon.tsx';
@@ -7,9 +7,9 @@ import { LogView } from '../parts/log_view.tsx';
 import { Empty } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { link, parameter, setParameters } from '../route.ts';
-import { texts } from '../texts.ts';
-import { dateAndTime, duration } from '../units.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { texts } from '../base/texts.ts';
+import { dateAndTime, duration } from '../base/units.ts';
 import { JobPackages } from './job_packages.tsx';
 import { Retry } from './job_retry.tsx';
 

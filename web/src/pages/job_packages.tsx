@@ -1,10 +1,10 @@
 // The packages of a patch job.
-import { path, type Schemas } from '../api.ts';
-import type { Job } from '../jobs.ts';
+import { path, type Schemas } from '../api/api.ts';
+import type { Job } from '../jobs/jobs.ts';
 import { useEvery, useList } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { texts } from '../texts.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

@@ -1,12 +1,12 @@
 // Retries a job that has ended. The node chooses the machines and keeps the options.
 import { useState } from 'preact/hooks';
 
-import { ApiError, path } from '../api.ts';
-import { type Job, planJob, startJob } from '../jobs.ts';
+import { ApiError, path } from '../api/api.ts';
+import { type Job, planJob, startJob } from '../jobs/jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { type Answer, confirmPlan, ForceSwitch, ServicesSwitch, Switch } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
-import { texts } from '../texts.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

@@ -1,6 +1,6 @@
 // The jobs of the cluster, newest first. The node filters them, so an old failure is found among many later successes.
-import { query } from '../api.ts';
-import type { Job, JobList } from '../jobs.ts';
+import { query } from '../api/api.ts';
+import type { Job, JobList } from '../jobs/jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
@@ -8,10 +8,10 @@ import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Search, Table } from '../parts/table.tsx';
-import { link, parameter, setParameters } from '../route.ts';
-import { mayByRoleOrRule } from '../rules.ts';
-import { texts } from '../texts.ts';
-import { ago } from '../units.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { mayByRoleOrRule } from '../access/rules.ts';
+import { texts } from '../base/texts.ts';
+import { ago } from '../base/units.ts';
 import { Retry } from './job_retry.tsx';
 
 const t = texts({

@@ -1,20 +1,20 @@
 // The journal of one machine, or of all that are selected.
-import { query } from '../api.ts';
-import { withoutEscapes } from '../escapes.ts';
-import { wordsOf } from '../globs.ts';
-import { type Entry, mostRows, type Row, useJournal } from '../journal.ts';
+import { query } from '../api/api.ts';
+import { withoutEscapes } from '../terminal/escapes.ts';
+import { wordsOf } from '../machines/globs.ts';
+import { type Entry, mostRows, type Row, useJournal } from '../records/journal.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { useSettled } from '../parts/loaded.ts';
 import { LogView } from '../parts/log_view.tsx';
 import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { ParameterField, SelectionFields, SelectionNotes } from '../parts/selection.tsx';
-import { link, parameter, setParameters } from '../route.ts';
-import { allowedMachines } from '../rules.ts';
-import { optionsOf, selectionOptions, useSelection } from '../selection.ts';
-import { download } from '../table_file.ts';
-import { texts } from '../texts.ts';
-import { bytes, clockOrDate } from '../units.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { allowedMachines } from '../access/rules.ts';
+import { optionsOf, selectionOptions, useSelection } from '../machines/selection.ts';
+import { download } from '../base/table_file.ts';
+import { texts } from '../base/texts.ts';
+import { bytes, clockOrDate } from '../base/units.ts';
 
 const t = texts({
   en: {

@@ -1,14 +1,14 @@
 // Offers single sign-on, and asks for an invitation or a token, where there is no local trust.
 import { useEffect, useState } from 'preact/hooks';
 
-import { get, type Schemas } from '../api.ts';
+import { get, type Schemas } from '../api/api.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { hasEnded, logIn, loginError } from '../session.ts';
-import { startSso } from '../sso.ts';
-import { texts } from '../texts.ts';
+import { hasEnded, logIn, loginError } from '../access/session.ts';
+import { startSso } from '../access/sso.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

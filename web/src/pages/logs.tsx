@@ -1,17 +1,17 @@
 // The log of all nodes, merged by time, which goes on by itself until one scrolls up.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { chosenBy } from '../globs.ts';
-import { type Entry, useLog } from '../follow_log.ts';
+import { chosenBy } from '../machines/globs.ts';
+import { type Entry, useLog } from '../records/follow_log.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
-import { link, parameter, setParameters } from '../route.ts';
-import { rulesFor } from '../rules.ts';
-import { may } from '../session.ts';
-import { download } from '../table_file.ts';
-import { number, texts } from '../texts.ts';
-import { clockOrDate, dateAndTime } from '../units.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { rulesFor } from '../access/rules.ts';
+import { may } from '../access/session.ts';
+import { download } from '../base/table_file.ts';
+import { number, texts } from '../base/texts.ts';
+import { clockOrDate, dateAndTime } from '../base/units.ts';
 import { Journal } from './journal.tsx';
 
 const t = texts({

@@ -1,12 +1,12 @@
 // One method: a form made from its schema, and the result.
 import { useRef, useState } from 'preact/hooks';
 
-import { asCommand, asCurl, asPython, callMethod, type Outcome, type Parameters } from '../call.ts';
-import { type Json, path } from '../api.ts';
-import { jsonText } from '../exact_json.ts';
-import { nodes } from '../live.ts';
-import type { Method } from '../model.ts';
-import { type PastCall, rememberCall } from '../own_calls.ts';
+import { asCommand, asCurl, asPython, callMethod, type Outcome, type Parameters } from '../calls/call.ts';
+import { type Json, path } from '../api/api.ts';
+import { jsonText } from '../api/exact_json.ts';
+import { nodes } from '../cluster/live.ts';
+import type { Method } from '../api/model.ts';
+import { type PastCall, rememberCall } from '../calls/own_calls.ts';
 import { CommandLine, Copy } from '../parts/copy.tsx';
 import { Fields, givenParameters, JsonInput, maskClass, SecretSwitch, shownParameters } from '../parts/form.tsx';
 import { Back } from '../parts/icon.tsx';
@@ -15,13 +15,13 @@ import { PastCalls, Star } from '../parts/past_calls.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { ValueView } from '../parts/value.tsx';
-import { ApiError } from '../api.ts';
-import { link, parameter, setParameters } from '../route.ts';
-import { allowedMachines } from '../rules.ts';
-import { withObjects } from '../schema.ts';
-import { withoutSecrets } from '../secrets.ts';
-import { number, texts } from '../texts.ts';
-import { duration } from '../units.ts';
+import { ApiError } from '../api/api.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { allowedMachines } from '../access/rules.ts';
+import { withObjects } from '../calls/schema.ts';
+import { withoutSecrets } from '../calls/secrets.ts';
+import { number, texts } from '../base/texts.ts';
+import { duration } from '../base/units.ts';
 
 const t = texts({
   en: {

@@ -2,10 +2,10 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { path, post, send, type Schemas } from '../api.ts';
-import { factText, listOf } from '../facts.ts';
-import { nodes } from '../live.ts';
-import { isOff, type Node, routeOf } from '../model.ts';
+import { path, post, send, type Schemas } from '../api/api.ts';
+import { factText, listOf } from '../machines/facts.ts';
+import { nodes } from '../cluster/live.ts';
+import { isOff, type Node, routeOf } from '../api/model.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { Back, WarningIcon } from '../parts/icon.tsx';
 import { TrafficChart } from '../parts/traffic.tsx';
@@ -19,9 +19,9 @@ import { Problems } from '../parts/problem_list.tsx';
 import { askToRemove } from '../parts/removal.ts';
 import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
-import { link } from '../route.ts';
-import { texts } from '../texts.ts';
-import { ago, dateAndTime } from '../units.ts';
+import { link } from '../base/route.ts';
+import { texts } from '../base/texts.ts';
+import { ago, dateAndTime } from '../base/units.ts';
 import { Journal } from './journal.tsx';
 import { AllFacts, Disks, FactsState, Packages, useFacts } from './node_facts.tsx';
 import { History } from './node_history.tsx';

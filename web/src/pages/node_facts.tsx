@@ -1,10 +1,10 @@
 // The facts of one machine: all of them, its packages and its disks. They are known also while the machine is off.
 import { useState } from 'preact/hooks';
 
-import { path, post, type Schemas } from '../api.ts';
-import { factTitle } from '../fact_titles.ts';
-import { factsPath, listOf, type MachineFacts, mountPoints, plainFact } from '../facts.ts';
-import { type Account, isOff, type Node } from '../model.ts';
+import { path, post, type Schemas } from '../api/api.ts';
+import { factTitle } from '../machines/fact_titles.ts';
+import { factsPath, listOf, type MachineFacts, mountPoints, plainFact } from '../machines/facts.ts';
+import { type Account, isOff, type Node } from '../api/model.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue } from '../parts/fact.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
@@ -13,10 +13,10 @@ import { Missing, MissingFacts } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Search, Table } from '../parts/table.tsx';
-import { link } from '../route.ts';
-import { may } from '../session.ts';
-import { texts } from '../texts.ts';
-import { ago, dateAndTime } from '../units.ts';
+import { link } from '../base/route.ts';
+import { may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
+import { ago, dateAndTime } from '../base/units.ts';
 
 const t = texts({
   en: {

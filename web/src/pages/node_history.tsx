@@ -2,13 +2,13 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 
-import { path, type Schemas } from '../api.ts';
+import { path, type Schemas } from '../api/api.ts';
 import { byteRate, Chart, type Line, type Points } from '../parts/chart.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { parameter, setParameters } from '../route.ts';
-import { texts } from '../texts.ts';
+import { parameter, setParameters } from '../base/route.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

@@ -1,16 +1,16 @@
 // What runs on one machine now: its processes and its units. They are loaded again only on request, since the audit log
 // records each such call.
-import type { ResultOf } from '../api.ts';
+import type { ResultOf } from '../api/api.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { type Loaded, useCall } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Search, Table } from '../parts/table.tsx';
-import { link } from '../route.ts';
-import { mayOn, rulesFor } from '../rules.ts';
-import type { ListedUnit } from '../systemd.ts';
-import { number, texts } from '../texts.ts';
-import { ago } from '../units.ts';
+import { link } from '../base/route.ts';
+import { mayOn, rulesFor } from '../access/rules.ts';
+import type { ListedUnit } from '../machines/systemd.ts';
+import { number, texts } from '../base/texts.ts';
+import { ago } from '../base/units.ts';
 import { OwnRules } from './own_rules.tsx';
 
 const t = texts({

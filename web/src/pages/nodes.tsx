@@ -2,11 +2,11 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { query, type Schemas } from '../api.ts';
-import { factTitle } from '../fact_titles.ts';
-import { factsPath, type MachineFacts, plainFact } from '../facts.ts';
-import { nodes, ownAddress, samples } from '../live.ts';
-import { isOff, type Node, routeOf } from '../model.ts';
+import { query, type Schemas } from '../api/api.ts';
+import { factTitle } from '../machines/fact_titles.ts';
+import { factsPath, type MachineFacts, plainFact } from '../machines/facts.ts';
+import { nodes, ownAddress, samples } from '../cluster/live.ts';
+import { isOff, type Node, routeOf } from '../api/model.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue, Meter } from '../parts/fact.tsx';
 import { LabelForm, Labels, pairsOf } from '../parts/labels.tsx';
@@ -16,11 +16,11 @@ import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { SelectionFields, SelectionNotes } from '../parts/selection.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, matching, Table } from '../parts/table.tsx';
-import { link, parameter, setParameters } from '../route.ts';
-import { selectionOptions, useSelection } from '../selection.ts';
-import { isLocal, may } from '../session.ts';
-import { number, texts } from '../texts.ts';
-import { ago } from '../units.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { selectionOptions, useSelection } from '../machines/selection.ts';
+import { isLocal, may } from '../access/session.ts';
+import { number, texts } from '../base/texts.ts';
+import { ago } from '../base/units.ts';
 
 const t = texts({
   en: {

@@ -1,15 +1,15 @@
 // The machines about which nobody is notified for a time.
 import { useState } from 'preact/hooks';
 
-import { post, type Schemas } from '../api.ts';
-import { wordsOf } from '../globs.ts';
+import { post, type Schemas } from '../api/api.ts';
+import { wordsOf } from '../machines/globs.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { parameter, setParameters } from '../route.ts';
-import { selectorMembers } from '../selection.ts';
-import { machinesText } from '../selection_text.ts';
-import { texts } from '../texts.ts';
-import { dateAndTime } from '../units.ts';
+import { parameter, setParameters } from '../base/route.ts';
+import { selectorMembers } from '../machines/selection.ts';
+import { machinesText } from '../machines/selection_text.ts';
+import { texts } from '../base/texts.ts';
+import { dateAndTime } from '../base/units.ts';
 import type { Changed } from './receiver_form.tsx';
 
 const t = texts({

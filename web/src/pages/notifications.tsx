@@ -1,16 +1,16 @@
 // The receivers of notifications, whether their messages arrive, and the machines that are muted.
 import { useState } from 'preact/hooks';
 
-import { ApiError, path, post, type Schemas, send } from '../api.ts';
-import { nodes } from '../live.ts';
+import { ApiError, path, post, type Schemas, send } from '../api/api.ts';
+import { nodes } from '../cluster/live.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { mayByRoleOrRule } from '../rules.ts';
-import { texts } from '../texts.ts';
-import { clock, duration } from '../units.ts';
+import { mayByRoleOrRule } from '../access/rules.ts';
+import { texts } from '../base/texts.ts';
+import { clock, duration } from '../base/units.ts';
 import { Mutes } from './notification_mutes.tsx';
 import { type Changed, formatNames, ReceiverForm } from './receiver_form.tsx';
 

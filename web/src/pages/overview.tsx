@@ -2,14 +2,14 @@
 import { useMemo } from 'preact/hooks';
 
 import './overview/overview.css';
-import { events, nodes, services } from '../live.ts';
+import { events, nodes, services } from '../cluster/live.ts';
 import { TrafficChart } from '../parts/traffic.tsx';
-import { copiesOf } from '../placement.ts';
-import { reported, reportError } from '../problems.ts';
-import { link } from '../route.ts';
-import { ownRules } from '../rules.ts';
-import { texts } from '../texts.ts';
-import { clockOrDate } from '../units.ts';
+import { copiesOf } from '../services/placement.ts';
+import { reported, reportError } from '../problems/problems.ts';
+import { link } from '../base/route.ts';
+import { ownRules } from '../access/rules.ts';
+import { texts } from '../base/texts.ts';
+import { clockOrDate } from '../base/units.ts';
 import { MachineMap } from './overview/machine_map.tsx';
 import { ServiceList, useServiceTotals } from './overview/service_list.tsx';
 import { Troubles } from './overview/troubles.tsx';

@@ -3,10 +3,10 @@ import { useState } from 'preact/hooks';
 
 import { Names } from '../parts/names.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { link } from '../route.ts';
-import { fullUnitName, partsOf, type Rule } from '../rules.ts';
-import { texts } from '../texts.ts';
-import { dateAndTime } from '../units.ts';
+import { link } from '../base/route.ts';
+import { fullUnitName, partsOf, type Rule } from '../access/rules.ts';
+import { texts } from '../base/texts.ts';
+import { dateAndTime } from '../base/units.ts';
 
 const t = texts({
   en: { title: 'Your rules', as: 'as {account}', ports: 'ports {ports}', on: 'on', until: 'until {time}', group: 'through {group}', nowhere: 'no machine at present', commandLine: 'use p2p_admin {command}', unit: 'Unit name', open: 'Open',

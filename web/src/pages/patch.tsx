@@ -1,10 +1,10 @@
 // The updates that wait on each machine, and a job that installs them after showing the node's plan.
 import { useState } from 'preact/hooks';
 
-import type { Schemas } from '../api.ts';
-import { factsPath, listOf, type MachineFacts, plainFact } from '../facts.ts';
-import { milliseconds, planJob, startJob, targetMembers } from '../jobs.ts';
-import { nodes } from '../live.ts';
+import type { Schemas } from '../api/api.ts';
+import { factsPath, listOf, type MachineFacts, plainFact } from '../machines/facts.ts';
+import { milliseconds, planJob, startJob, targetMembers } from '../jobs/jobs.ts';
+import { nodes } from '../cluster/live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue } from '../parts/fact.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
@@ -16,10 +16,10 @@ import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { fleetOf, TargetPicker, type Targets, useTargets } from '../parts/targets.tsx';
-import { link } from '../route.ts';
-import { may } from '../session.ts';
-import { texts } from '../texts.ts';
-import { duration } from '../units.ts';
+import { link } from '../base/route.ts';
+import { may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
+import { duration } from '../base/units.ts';
 
 const t = texts({
   en: {

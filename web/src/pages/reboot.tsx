@@ -1,14 +1,14 @@
 // Reboots machines as a job, after showing the node's plan.
 import { useState } from 'preact/hooks';
 
-import { milliseconds, planJob, startJob, targetMembers } from '../jobs.ts';
-import { nodes } from '../live.ts';
+import { milliseconds, planJob, startJob, targetMembers } from '../jobs/jobs.ts';
+import { nodes } from '../cluster/live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { type Answer, confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
-import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
-import { texts } from '../texts.ts';
+import { allowedMachines, mayByRoleOrRule } from '../access/rules.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

@@ -1,14 +1,14 @@
 // Adds or replaces a receiver of notifications. Its URL is a secret, so it stays out of the address and of the command.
 import { useState } from 'preact/hooks';
 
-import { post } from '../api.ts';
-import { milliseconds } from '../jobs.ts';
+import { post } from '../api/api.ts';
+import { milliseconds } from '../jobs/jobs.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Switch } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
-import { texts } from '../texts.ts';
-import { duration } from '../units.ts';
+import { texts } from '../base/texts.ts';
+import { duration } from '../base/units.ts';
 
 const t = texts({
   en: {

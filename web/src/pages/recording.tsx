@@ -6,11 +6,11 @@ import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Back } from '../parts/icon.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Screen } from '../parts/screen.tsx';
-import { fetchRecording, Player, type Recording } from '../recording.ts';
-import { link } from '../route.ts';
-import { may } from '../session.ts';
-import { download } from '../table_file.ts';
-import { texts } from '../texts.ts';
+import { fetchRecording, Player, type Recording } from '../terminal/recording.ts';
+import { link } from '../base/route.ts';
+import { may } from '../access/session.ts';
+import { download } from '../base/table_file.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

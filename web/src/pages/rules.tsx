@@ -1,9 +1,9 @@
 // The rules of all users and groups. Before a rule is added, a dry run shows its machines and its warnings.
 import { useState } from 'preact/hooks';
 
-import { path, post, type Schemas } from '../api.ts';
-import { wordsOf } from '../globs.ts';
-import { milliseconds } from '../jobs.ts';
+import { path, post, type Schemas } from '../api/api.ts';
+import { wordsOf } from '../machines/globs.ts';
+import { milliseconds } from '../jobs/jobs.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
@@ -13,13 +13,13 @@ import { Names } from '../parts/names.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import type { Rule } from '../rules.ts';
-import { optionsOf, selectorMembers, termsOf } from '../selection.ts';
-import { machinesText } from '../selection_text.ts';
-import { may } from '../session.ts';
-import { texts } from '../texts.ts';
-import type { User } from '../tokens.ts';
-import { dateAndTime } from '../units.ts';
+import type { Rule } from '../access/rules.ts';
+import { optionsOf, selectorMembers, termsOf } from '../machines/selection.ts';
+import { machinesText } from '../machines/selection_text.ts';
+import { may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
+import type { User } from '../access/tokens.ts';
+import { dateAndTime } from '../base/units.ts';
 
 const t = texts({
   en: {

@@ -2,18 +2,18 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 
-import { milliseconds, planJob, startJob, targetMembers } from '../jobs.ts';
-import { forgetAtLogout, nodes } from '../live.ts';
+import { milliseconds, planJob, startJob, targetMembers } from '../jobs/jobs.ts';
+import { forgetAtLogout, nodes } from '../cluster/live.ts';
 import { AccountField, accountAmong } from '../parts/account.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { type Answer, confirmPlan, openJob } from '../parts/job_plan.tsx';
 import { obstaclesOf } from '../parts/obstacles.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
-import { link } from '../route.ts';
-import { accountsFor, allowedMachines, mayByRoleOrRule } from '../rules.ts';
-import { may } from '../session.ts';
-import { texts } from '../texts.ts';
+import { link } from '../base/route.ts';
+import { accountsFor, allowedMachines, mayByRoleOrRule } from '../access/rules.ts';
+import { may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
 import { maySeeJobs } from './jobs.tsx';
 
 const t = texts({

@@ -1,9 +1,9 @@
 // Saved jobs: their list, and for each a form, its schedule and its jobs. The node checks the parameters.
 import { useState } from 'preact/hooks';
 
-import { path, post, query, type Schemas } from '../api.ts';
-import { wordsOf } from '../globs.ts';
-import { planJob, startJob } from '../jobs.ts';
+import { path, post, query, type Schemas } from '../api/api.ts';
+import { wordsOf } from '../machines/globs.ts';
+import { planJob, startJob } from '../jobs/jobs.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Back } from '../parts/icon.tsx';
@@ -15,13 +15,13 @@ import { Problems } from '../parts/problem_list.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { loadProblems } from '../problems.ts';
-import { link, parameter, setParameters } from '../route.ts';
-import { allowedMachines, mayByRoleOrRule } from '../rules.ts';
-import { optionsOf } from '../selection.ts';
-import { selectionText } from '../selection_text.ts';
-import { texts } from '../texts.ts';
-import { dateAndTime } from '../units.ts';
+import { loadProblems } from '../problems/problems.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { allowedMachines, mayByRoleOrRule } from '../access/rules.ts';
+import { optionsOf } from '../machines/selection.ts';
+import { selectionText } from '../machines/selection_text.ts';
+import { texts } from '../base/texts.ts';
+import { dateAndTime } from '../base/units.ts';
 import { Jobs } from './jobs.tsx';
 
 const t = texts({

@@ -1,9 +1,9 @@
 // The account and the limits that are in force for each running copy of a service.
-import type { Schemas } from '../api.ts';
+import type { Schemas } from '../api/api.ts';
 import { WarningIcon } from '../parts/icon.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { number, texts } from '../texts.ts';
+import { number, texts } from '../base/texts.ts';
 import type { Copies } from './service_copies.tsx';
 
 const t = texts({

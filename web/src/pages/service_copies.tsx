@@ -2,10 +2,10 @@
 import { useComputed } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 
-import type { Schemas } from '../api.ts';
-import { useActivity } from '../activity.ts';
-import { services } from '../live.ts';
-import { isOff } from '../model.ts';
+import type { Schemas } from '../api/api.ts';
+import { useActivity } from '../cluster/activity.ts';
+import { services } from '../cluster/live.ts';
+import { isOff } from '../api/model.ts';
 import { Chart, type Points } from '../parts/chart.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { type Loaded, useDocument, useEvery } from '../parts/loaded.ts';
@@ -15,11 +15,11 @@ import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { reported } from '../problems.ts';
-import { link } from '../route.ts';
-import { number, texts } from '../texts.ts';
-import { bytes, clockOrDate, duration } from '../units.ts';
-import { versionName } from '../version_name.ts';
+import { reported } from '../problems/problems.ts';
+import { link } from '../base/route.ts';
+import { number, texts } from '../base/texts.ts';
+import { bytes, clockOrDate, duration } from '../base/units.ts';
+import { versionName } from '../services/version_name.ts';
 
 const t = texts({
   en: {

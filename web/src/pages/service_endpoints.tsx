@@ -1,12 +1,12 @@
 // The addresses of a program's copies, and whether proxies send requests to them.
-import type { Schemas } from '../api.ts';
+import type { Schemas } from '../api/api.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { texts } from '../texts.ts';
+import { texts } from '../base/texts.ts';
 import type { Copies } from './service_copies.tsx';
 
 const t = texts({

@@ -2,8 +2,8 @@
 // as the user, and only with methods of this service.
 import { useEffect, useRef } from 'preact/hooks';
 
-import { callMethod, type Parameters } from '../call.ts';
-import { link } from '../route.ts';
+import { callMethod, type Parameters } from '../calls/call.ts';
+import { link } from '../base/route.ts';
 
 interface Question {
   p2p: 1;

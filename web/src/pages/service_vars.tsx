@@ -1,18 +1,18 @@
 // The variables of one service, for administrators and its owners. The node never sends the value of a secret.
 import { useState } from 'preact/hooks';
 
-import { path, post, send, type Schemas } from '../api.ts';
+import { path, post, send, type Schemas } from '../api/api.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { acceptMember, planWithRisks } from '../risks.ts';
-import { selectorMembers } from '../selection.ts';
-import { flagsText } from '../selection_text.ts';
-import { may } from '../session.ts';
-import { texts } from '../texts.ts';
+import { acceptMember, planWithRisks } from '../api/risks.ts';
+import { selectorMembers } from '../machines/selection.ts';
+import { flagsText } from '../machines/selection_text.ts';
+import { may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
 import { copiesInterval } from './service_copies.tsx';
 
 const t = texts({

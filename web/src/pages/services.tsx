@@ -1,8 +1,8 @@
 // All services of the cluster.
-import type { Schemas } from '../api.ts';
-import { shortHash } from '../deployments.ts';
-import { allServices, reasonsOf } from '../failures.ts';
-import type { Service } from '../model.ts';
+import type { Schemas } from '../api/api.ts';
+import { shortHash } from '../services/deployments.ts';
+import { allServices, reasonsOf } from '../services/failures.ts';
+import type { Service } from '../api/model.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { Missing } from '../parts/missing.tsx';
 import { Favourites, PastCalls } from '../parts/past_calls.tsx';
@@ -10,8 +10,8 @@ import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { ServiceState, stateOfService } from '../parts/service_state.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { link } from '../route.ts';
-import { texts } from '../texts.ts';
+import { link } from '../base/route.ts';
+import { texts } from '../base/texts.ts';
 import { type Totals, useGathered } from './service_copies.tsx';
 
 export { ServicePage } from './application/page.tsx';

@@ -1,13 +1,13 @@
 // This browser's choices, and the settings of the node with the origin of each value.
 import { signal } from '@preact/signals';
 
-import type { Schemas } from '../api.ts';
+import type { Schemas } from '../api/api.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { may } from '../session.ts';
-import { chosenLanguage, type Language, languages, store, stored, texts } from '../texts.ts';
+import { may } from '../access/session.ts';
+import { chosenLanguage, type Language, languages, store, stored, texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

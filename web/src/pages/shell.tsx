@@ -7,11 +7,11 @@ import { CommandLine, quoted } from '../parts/copy.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Screen } from '../parts/screen.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { link, parameter, setParameters } from '../route.ts';
-import { accountsFor, mayOn } from '../rules.ts';
-import { hasEnded, may } from '../session.ts';
-import { ShellSession } from '../shell.ts';
-import { texts } from '../texts.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { accountsFor, mayOn } from '../access/rules.ts';
+import { hasEnded, may } from '../access/session.ts';
+import { ShellSession } from '../terminal/shell.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

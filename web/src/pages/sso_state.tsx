@@ -1,13 +1,13 @@
 // The settings of single sign-on, which are changed on the command line.
-import type { Schemas } from '../api.ts';
-import { nodes } from '../live.ts';
+import type { Schemas } from '../api/api.ts';
+import { nodes } from '../cluster/live.ts';
 import { CommandLine, Copy } from '../parts/copy.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { texts } from '../texts.ts';
-import type { User } from '../tokens.ts';
-import { dateAndTime } from '../units.ts';
+import { texts } from '../base/texts.ts';
+import type { User } from '../access/tokens.ts';
+import { dateAndTime } from '../base/units.ts';
 
 const t = texts({
   en: {

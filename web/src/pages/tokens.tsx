@@ -1,8 +1,8 @@
 // Tokens: issue one for somebody else, see those that count, and end them before their time.
 import { useState } from 'preact/hooks';
 
-import { path, post, send, type Schemas } from '../api.ts';
-import { nodes } from '../live.ts';
+import { path, post, send, type Schemas } from '../api/api.ts';
+import { nodes } from '../cluster/live.ts';
 import { Once, CommandLine, quoted } from '../parts/copy.tsx';
 import { type Act, ask } from '../parts/dialog.tsx';
 import { useDocument } from '../parts/loaded.ts';
@@ -10,11 +10,11 @@ import { Missing } from '../parts/missing.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { askToRemove } from '../parts/removal.ts';
 import { type Column, Table } from '../parts/table.tsx';
-import { isLocal, session } from '../session.ts';
-import { withAccept } from '../risks.ts';
-import { texts } from '../texts.ts';
-import { accessTokens, type AuditPage, otherTokens, type Token, type User } from '../tokens.ts';
-import { dateAndTime, duration } from '../units.ts';
+import { isLocal, session } from '../access/session.ts';
+import { withAccept } from '../api/risks.ts';
+import { texts } from '../base/texts.ts';
+import { accessTokens, type AuditPage, otherTokens, type Token, type User } from '../access/tokens.ts';
+import { dateAndTime, duration } from '../base/units.ts';
 
 const t = texts({
   en: {

@@ -1,15 +1,15 @@
 // The last calls of all nodes, and one of them with all that it called.
-import { path, type Schemas } from '../api.ts';
+import { path, type Schemas } from '../api/api.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { Back } from '../parts/icon.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { link, parameter, setParameters } from '../route.ts';
-import { placed, type Span } from '../spans.ts';
-import { texts } from '../texts.ts';
-import { clockOrDate, duration } from '../units.ts';
+import { link, parameter, setParameters } from '../base/route.ts';
+import { placed, type Span } from '../records/spans.ts';
+import { texts } from '../base/texts.ts';
+import { clockOrDate, duration } from '../base/units.ts';
 
 const t = texts({
   en: {

@@ -1,10 +1,10 @@
 // One unit of systemd on all nodes: its state, and actions on it, some nodes at a time.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import type { Json } from '../api.ts';
-import { broadcast, type Row, rowOf } from '../broadcast.ts';
-import { type JobNode, type Plan, planJob, startJob, targetMembers } from '../jobs.ts';
-import { nodes } from '../live.ts';
+import type { Json } from '../api/api.ts';
+import { broadcast, type Row, rowOf } from '../calls/broadcast.ts';
+import { type JobNode, type Plan, planJob, startJob, targetMembers } from '../jobs/jobs.ts';
+import { nodes } from '../cluster/live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { CancelButton, ConnectionNote, useJob } from '../parts/followed_job.tsx';
 import { Back } from '../parts/icon.tsx';
@@ -13,12 +13,12 @@ import { ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
-import type { Planned } from '../risks.ts';
-import { link } from '../route.ts';
-import { allowedMachines } from '../rules.ts';
-import { may } from '../session.ts';
-import { unitLogs, unitResult, unitsOf } from '../systemd.ts';
-import { texts } from '../texts.ts';
+import type { Planned } from '../api/risks.ts';
+import { link } from '../base/route.ts';
+import { allowedMachines } from '../access/rules.ts';
+import { may } from '../access/session.ts';
+import { unitLogs, unitResult, unitsOf } from '../machines/systemd.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

@@ -1,19 +1,19 @@
 // Units of systemd on all nodes, those with a problem first.
 import { useCallback, useEffect, useState } from 'preact/hooks';
 
-import { broadcast, type Row } from '../broadcast.ts';
-import { nodes } from '../live.ts';
+import { broadcast, type Row } from '../calls/broadcast.ts';
+import { nodes } from '../cluster/live.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { Missing } from '../parts/missing.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { fleetOf } from '../parts/targets.tsx';
-import { link } from '../route.ts';
-import { rulesFor } from '../rules.ts';
-import { may } from '../session.ts';
-import { truncatedLists, type Unit, unitsOf, type UnitState } from '../systemd.ts';
-import { texts } from '../texts.ts';
+import { link } from '../base/route.ts';
+import { rulesFor } from '../access/rules.ts';
+import { may } from '../access/session.ts';
+import { truncatedLists, type Unit, unitsOf, type UnitState } from '../machines/systemd.ts';
+import { texts } from '../base/texts.ts';
 import { OwnRules } from './own_rules.tsx';
 
 const t = texts({

@@ -1,12 +1,12 @@
 // Changes of a user, group or device. A dry run shows their consequences before they are confirmed.
-import { path, type Schemas, send } from '../api.ts';
+import { path, type Schemas, send } from '../api/api.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
 import { Names } from '../parts/names.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { texts } from '../texts.ts';
-import type { User } from '../tokens.ts';
+import { texts } from '../base/texts.ts';
+import type { User } from '../access/tokens.ts';
 
 const t = texts({
   en: {

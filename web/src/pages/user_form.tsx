@@ -1,11 +1,11 @@
 // Adds a user, a group or a machine.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { post, type Schemas } from '../api.ts';
-import { ownAddress } from '../live.ts';
+import { post, type Schemas } from '../api/api.ts';
+import { ownAddress } from '../cluster/live.ts';
 import { Once } from '../parts/copy.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
-import { texts } from '../texts.ts';
+import { texts } from '../base/texts.ts';
 import { type Outcome, OutcomeNote } from './user_changes.tsx';
 
 const t = texts({

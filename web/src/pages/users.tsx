@@ -5,11 +5,11 @@ import { Names } from '../parts/names.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Table } from '../parts/table.tsx';
-import { link } from '../route.ts';
-import { may } from '../session.ts';
-import { texts } from '../texts.ts';
-import type { User } from '../tokens.ts';
-import { dateAndTime } from '../units.ts';
+import { link } from '../base/route.ts';
+import { may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
+import type { User } from '../access/tokens.ts';
+import { dateAndTime } from '../base/units.ts';
 import { askToChange, type Change, deviceRemoval, type Outcome, OutcomeNote, roleChange, userRemoval, type UsersDevice } from './user_changes.tsx';
 import { rolesFor, UserForm } from './user_form.tsx';
 

@@ -1,5 +1,5 @@
 // The account under which a command or shell runs: any for an administrator, else one that the user's rules name.
-import { texts } from '../texts.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({ en: { own: "the node's user" }, ru: { own: 'как у узла' } });
 

@@ -1,8 +1,8 @@
 // A button for an act. Who may not do it sees it all the same, and which role it takes.
 import type { ComponentChildren } from 'preact';
 
-import { may, type Role } from '../session.ts';
-import { texts } from '../texts.ts';
+import { may, type Role } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({ en: { needs: 'requires the {role} role' }, ru: { needs: 'нужна роль {role}' } });
 

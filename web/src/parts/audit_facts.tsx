@@ -1,9 +1,9 @@
 // What an audit record says besides its action: old and new values, copied files, and the circumstances of a login.
 import { useState } from 'preact/hooks';
 
-import type { AuditEntry } from '../audit.ts';
-import { jsonText } from '../exact_json.ts';
-import { texts } from '../texts.ts';
+import type { AuditEntry } from '../records/audit.ts';
+import { jsonText } from '../api/exact_json.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

@@ -4,8 +4,8 @@ import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 
 import 'uplot/dist/uPlot.min.css';
-import { language, number, texts } from '../texts.ts';
-import { bytes, clock, clockOrDate, day, hourAndMinute } from '../units.ts';
+import { language, number, texts } from '../base/texts.ts';
+import { bytes, clock, clockOrDate, day, hourAndMinute } from '../base/units.ts';
 
 const t = texts({ en: { data: 'Show data', time: 'Time', now: 'now' }, ru: { data: 'Показать данные', time: 'Время', now: 'сейчас' } });
 

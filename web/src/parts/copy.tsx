@@ -1,7 +1,7 @@
 // Text to copy, above all the command that does the same on the command line.
 import { useState } from 'preact/hooks';
 
-import { texts } from '../texts.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: { copy: 'Copy', copied: 'Copied', command: 'Equivalent command' },

@@ -1,6 +1,6 @@
 // The node's plan for a change of a deployment, as a part of the question before it.
-import { type Deployment, shortHash } from '../deployments.ts';
-import { texts } from '../texts.ts';
+import { type Deployment, shortHash } from '../services/deployments.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: { version: 'Version', copies: 'Copies', onEach: 'one per machine', starts: 'Starts on', stops: 'Stops on', batches: 'Batches', to: 'becomes', off: 'Not reachable now' },

@@ -3,10 +3,10 @@ import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { forgetAtLogout } from '../live.ts';
-import { Sentence } from '../parts/sentence.tsx';
-import { furtherRisks, namesOf, type Risk } from '../risks.ts';
-import { texts } from '../texts.ts';
+import { forgetAtLogout } from '../cluster/live.ts';
+import { Sentence } from './sentence.tsx';
+import { furtherRisks, namesOf, type Risk } from '../api/risks.ts';
+import { texts } from '../base/texts.ts';
 import { ClusterTitle } from './cluster_title.tsx';
 import { CommandLine, quoted } from './copy.tsx';
 import { WarningIcon } from './icon.tsx';

@@ -1,7 +1,7 @@
 // The value of a fact, marked if it is stale.
-import { factText, isDiskUsage, type MachineFacts } from '../facts.ts';
-import { texts } from '../texts.ts';
-import { percent } from '../units.ts';
+import { factText, isDiskUsage, type MachineFacts } from '../machines/facts.ts';
+import { texts } from '../base/texts.ts';
+import { percent } from '../base/units.ts';
 import { WarningIcon } from './icon.tsx';
 
 const t = texts({ en: { stale: 'stale' }, ru: { stale: 'устарело' } });

@@ -1,9 +1,9 @@
 // A job for a component, kept up to date until it ends.
 import { useEffect, useState } from 'preact/hooks';
 
-import { path, send } from '../api.ts';
-import { emptyOutput, followJob, type Job, type Output, withLines, withNodes } from '../jobs.ts';
-import { texts } from '../texts.ts';
+import { path, send } from '../api/api.ts';
+import { emptyOutput, followJob, type Job, type Output, withLines, withNodes } from '../jobs/jobs.ts';
+import { texts } from '../base/texts.ts';
 import { ask } from './dialog.tsx';
 import { ProblemBox } from './problem.tsx';
 

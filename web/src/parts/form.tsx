@@ -2,16 +2,16 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 
-import type { Json, Problem } from '../api.ts';
-import type { Parameters } from '../call.ts';
-import { jsonText, parseExact, parseNumber } from '../exact_json.ts';
-import { forgetAtLogout } from '../live.ts';
-import type { Schema } from '../model.ts';
-import { Sentence } from '../parts/sentence.tsx';
-import { parameter } from '../route.ts';
-import { kindOf, typeText, withObjects } from '../schema.ts';
-import { hasSecrets, isSecret, withMaskedSecrets } from '../secrets.ts';
-import { texts } from '../texts.ts';
+import type { Json, Problem } from '../api/api.ts';
+import type { Parameters } from '../calls/call.ts';
+import { jsonText, parseExact, parseNumber } from '../api/exact_json.ts';
+import { forgetAtLogout } from '../cluster/live.ts';
+import type { Schema } from '../api/model.ts';
+import { Sentence } from './sentence.tsx';
+import { parameter } from '../base/route.ts';
+import { kindOf, typeText, withObjects } from '../calls/schema.ts';
+import { hasSecrets, isSecret, withMaskedSecrets } from '../calls/secrets.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

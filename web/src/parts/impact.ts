@@ -1,7 +1,7 @@
 // Asks before a change, with the node's answer to what it would cost the deployed services.
-import { send, type Schemas } from '../api.ts';
-import { type Planned, planWithRisks, withAccept } from '../risks.ts';
-import { texts } from '../texts.ts';
+import { send, type Schemas } from '../api/api.ts';
+import { type Planned, planWithRisks, withAccept } from '../api/risks.ts';
+import { texts } from '../base/texts.ts';
 import { type Act, ask, isAsked } from './dialog.tsx';
 
 const t = texts({

@@ -1,11 +1,11 @@
 // Shows the node's plan for a job, and starts the job on exactly those machines once the user has confirmed it.
 import { useState } from 'preact/hooks';
 
-import { ApiError } from '../api.ts';
-import type { Plan } from '../jobs.ts';
-import { acceptMember, type Planned } from '../risks.ts';
-import { link } from '../route.ts';
-import { texts } from '../texts.ts';
+import { ApiError } from '../api/api.ts';
+import type { Plan } from '../jobs/jobs.ts';
+import { acceptMember, type Planned } from '../api/risks.ts';
+import { link } from '../base/route.ts';
+import { texts } from '../base/texts.ts';
 import { quoted } from './copy.tsx';
 import { ask } from './dialog.tsx';
 import { Names } from './names.tsx';

@@ -1,13 +1,13 @@
 // The labels of machines, and the form that changes them.
 import { useState } from 'preact/hooks';
 
-import type { Schemas } from '../api.ts';
-import { reloadNodes } from '../live.ts';
-import type { Node } from '../model.ts';
-import { link } from '../route.ts';
-import { termsOf } from '../selection.ts';
-import { isLocal, may } from '../session.ts';
-import { texts } from '../texts.ts';
+import type { Schemas } from '../api/api.ts';
+import { reloadNodes } from '../cluster/live.ts';
+import type { Node } from '../api/model.ts';
+import { link } from '../base/route.ts';
+import { termsOf } from '../machines/selection.ts';
+import { isLocal, may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
 import { quoted } from './copy.tsx';
 import { askWithImpact } from './impact.ts';
 import { Reasons } from './missing.tsx';

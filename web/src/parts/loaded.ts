@@ -1,10 +1,10 @@
 // A document of the API for a component: loaded when it appears, and again when one of `keys` changes or `reload` is called.
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 
-import { ApiError, get, getAll, getExact } from '../api.ts';
-import { callMethod, type Parameters } from '../call.ts';
-import { jsonText } from '../exact_json.ts';
-import { session } from '../session.ts';
+import { ApiError, get, getAll, getExact } from '../api/api.ts';
+import { callMethod, type Parameters } from '../calls/call.ts';
+import { jsonText } from '../api/exact_json.ts';
+import { session } from '../access/session.ts';
 
 export interface Loaded<T> {
   data: T | null;

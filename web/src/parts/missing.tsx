@@ -1,9 +1,9 @@
 // The nodes whose part a merged list lacks, and why. Nodes with the same reason share a note.
-import type { MachineFacts } from '../facts.ts';
-import { groupsBy } from '../groups.ts';
-import type { Account } from '../model.ts';
-import { Sentence } from '../parts/sentence.tsx';
-import { texts } from '../texts.ts';
+import type { MachineFacts } from '../machines/facts.ts';
+import { groupsBy } from '../base/groups.ts';
+import type { Account } from '../api/model.ts';
+import { Sentence } from './sentence.tsx';
+import { texts } from '../base/texts.ts';
 import { Names } from './names.tsx';
 
 const t = texts({

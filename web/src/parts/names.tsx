@@ -1,7 +1,7 @@
 // Names of machines in running text. A long list shows its beginning, and the rest on request.
 import { useState } from 'preact/hooks';
 
-import { texts } from '../texts.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({ en: { more: 'and {n} more' }, ru: { more: 'и ещё {n}' } });
 

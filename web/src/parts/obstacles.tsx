@@ -1,7 +1,7 @@
 // The machines of a plan that would refuse its job, or cannot tell, and what helps.
-import type { Schemas } from '../api.ts';
-import type { Plan } from '../jobs.ts';
-import { texts } from '../texts.ts';
+import type { Schemas } from '../api/api.ts';
+import type { Plan } from '../jobs/jobs.ts';
+import { texts } from '../base/texts.ts';
 import { CommandLine } from './copy.tsx';
 import { Names } from './names.tsx';
 import { Sentence } from './sentence.tsx';

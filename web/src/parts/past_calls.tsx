@@ -1,9 +1,9 @@
 // Favourite methods and the last calls of this browser, to take up again.
-import { jsonText } from '../exact_json.ts';
-import { forgetCalls, memory, type PastCall, setFavourite } from '../own_calls.ts';
-import { link } from '../route.ts';
-import { texts } from '../texts.ts';
-import { clockOrDate } from '../units.ts';
+import { jsonText } from '../api/exact_json.ts';
+import { forgetCalls, memory, type PastCall, setFavourite } from '../calls/own_calls.ts';
+import { link } from '../base/route.ts';
+import { texts } from '../base/texts.ts';
+import { clockOrDate } from '../base/units.ts';
 import { Status } from './status.tsx';
 
 const t = texts({

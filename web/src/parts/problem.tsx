@@ -1,10 +1,10 @@
 // An error of the API: what happened, what to do, and the id under which the log has more.
 import type { ComponentChildren } from 'preact';
 
-import { ApiError, type Problem } from '../api.ts';
-import { russianErrors } from '../error_texts.ts';
-import { Sentence } from '../parts/sentence.tsx';
-import { language, texts } from '../texts.ts';
+import { ApiError, type Problem } from '../api/api.ts';
+import { russianErrors } from '../api/error_texts.ts';
+import { Sentence } from './sentence.tsx';
+import { language, texts } from '../base/texts.ts';
 import { Copy } from './copy.tsx';
 
 const t = texts({

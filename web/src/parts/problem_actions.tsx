@@ -1,14 +1,14 @@
 // The buttons for the actions that the node names for a problem.
 import { useState } from 'preact/hooks';
 
-import { path, type Schemas } from '../api.ts';
-import { type Reported, reported } from '../problems.ts';
-import { commandService, dismissRun, type Done, muteNodes, repairTitle, resumeNodes, retryRun } from '../repairs.tsx';
-import { planRollback } from '../rollback.tsx';
-import { link } from '../route.ts';
-import { allowedMachines, mayByRoleOrRule, mayOn } from '../rules.ts';
-import { may } from '../session.ts';
-import { texts } from '../texts.ts';
+import { path, type Schemas } from '../api/api.ts';
+import { type Reported, reported } from '../problems/problems.ts';
+import { commandService, dismissRun, type Done, muteNodes, repairTitle, resumeNodes, retryRun } from '../problems/repairs.tsx';
+import { planRollback } from '../services/rollback.tsx';
+import { link } from '../base/route.ts';
+import { allowedMachines, mayByRoleOrRule, mayOn } from '../access/rules.ts';
+import { may } from '../access/session.ts';
+import { texts } from '../base/texts.ts';
 import { ActButton } from './allowed.tsx';
 import { useDocument } from './loaded.ts';
 import { ProblemBox } from './problem.tsx';

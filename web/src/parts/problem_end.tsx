@@ -3,9 +3,9 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-import { get, path, type Schemas } from '../api.ts';
-import { hasBlindSpot, loadProblems, type Reported } from '../problems.ts';
-import { texts } from '../texts.ts';
+import { get, path, type Schemas } from '../api/api.ts';
+import { hasBlindSpot, loadProblems, type Reported } from '../problems/problems.ts';
+import { texts } from '../base/texts.ts';
 
 const t = texts({
   en: {

@@ -1,8 +1,8 @@
 // Asks before a machine is removed, with the node's warnings about the services, hubs and records that leave with it.
-import { post, type Schemas } from '../api.ts';
-import { planWithRisks, withAccept } from '../risks.ts';
-import { variableText } from '../selection_text.ts';
-import { texts } from '../texts.ts';
+import { post, type Schemas } from '../api/api.ts';
+import { planWithRisks, withAccept } from '../api/risks.ts';
+import { variableText } from '../machines/selection_text.ts';
+import { texts } from '../base/texts.ts';
 import { type Act, ask } from './dialog.tsx';
 
 const t = texts({

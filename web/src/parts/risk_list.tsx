@@ -1,8 +1,8 @@
 // The risks of a change, as a part of the question whose answer accepts them.
 import { useEffect, useRef } from 'preact/hooks';
 
-import type { Risk } from '../risks.ts';
-import { texts } from '../texts.ts';
+import type { Risk } from '../api/risks.ts';
+import { texts } from '../base/texts.ts';
 import { WarningIcon } from './icon.tsx';
 import { Sentence } from './sentence.tsx';
 

@@ -7,7 +7,7 @@ import { ProblemBox } from './problem.tsx';
 const script = '/ui/xterm.js';
 let styles: Promise<unknown> | undefined;
 
-async function loadEmulator(): Promise<typeof import('../xterm.ts')> {
+async function loadEmulator(): Promise<typeof import('../terminal/xterm.ts')> {
   styles ??= new Promise((onload, onerror) => {
     document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href: '/ui/xterm.css', onload, onerror }));
   });

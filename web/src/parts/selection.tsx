@@ -1,10 +1,10 @@
 // The fields for labels and fact conditions, and the notes about machines that a condition could not decide.
-import { ApiError } from '../api.ts';
-import { groupsBy } from '../groups.ts';
-import { Sentence } from '../parts/sentence.tsx';
-import { parameter, setParameters } from '../route.ts';
-import type { Selection } from '../selection.ts';
-import { texts } from '../texts.ts';
+import { ApiError } from '../api/api.ts';
+import { groupsBy } from '../base/groups.ts';
+import { Sentence } from './sentence.tsx';
+import { parameter, setParameters } from '../base/route.ts';
+import type { Selection } from '../machines/selection.ts';
+import { texts } from '../base/texts.ts';
 import { Names } from './names.tsx';
 
 const t = texts({

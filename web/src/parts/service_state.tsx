@@ -1,6 +1,6 @@
 // The headline state of a service. A page shows no other state or health of the whole service beside it.
-import { reported } from '../problems.ts';
-import { type Headline, headlineOf, type ServiceFacts } from '../service_state.ts';
+import { reported } from '../problems/problems.ts';
+import { type Headline, headlineOf, type ServiceFacts } from '../services/service_state.ts';
 import { Status } from './status.tsx';
 
 /** For sorting and filtering by what `ServiceState` shows. */

@@ -1,7 +1,7 @@
 // A state: always a shape and a word besides the colour.
 import { CircleCheck, CircleDashed, CircleMinus, CirclePause, CircleQuestionMark, CircleX, Clock, type IconNode, TriangleAlert } from 'lucide';
 
-import { texts } from '../texts.ts';
+import { texts } from '../base/texts.ts';
 import { Icon } from './icon.tsx';
 
 const t = texts({

@@ -5,9 +5,9 @@ import { Download } from 'lucide';
 import { type ComponentChildren, Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { parameter, route, setParameters } from '../route.ts';
-import { csv, download } from '../table_file.ts';
-import { texts } from '../texts.ts';
+import { parameter, route, setParameters } from '../base/route.ts';
+import { csv, download } from '../base/table_file.ts';
+import { texts } from '../base/texts.ts';
 import { Icon } from './icon.tsx';
 import { Empty } from './problem.tsx';
 import { useTableLayout } from './table_layout.ts';

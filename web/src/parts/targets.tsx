@@ -1,10 +1,10 @@
 // Chooses nodes by their names, labels and facts, and how many work at the same time. All of it is in the address.
-import { select, wordsOf } from '../globs.ts';
-import { nodes as known } from '../live.ts';
-import { isOff, type Node } from '../model.ts';
-import { parameter, setParameters } from '../route.ts';
-import { optionsOf, type Selection, selectionOptions, useSelection } from '../selection.ts';
-import { texts } from '../texts.ts';
+import { select, wordsOf } from '../machines/globs.ts';
+import { nodes as known } from '../cluster/live.ts';
+import { isOff, type Node } from '../api/model.ts';
+import { parameter, setParameters } from '../base/route.ts';
+import { optionsOf, type Selection, selectionOptions, useSelection } from '../machines/selection.ts';
+import { texts } from '../base/texts.ts';
 import { SelectionFields, SelectionNotes } from './selection.tsx';
 
 const t = texts({

@@ -1,9 +1,9 @@
 // A chart of calls, errors and latency, of one node or of all: the recorded history, continued by the live samples.
 import { useMemo } from 'preact/hooks';
 
-import { activityFigures, useActivity } from '../activity.ts';
-import { series } from '../figures.ts';
-import { isOff } from '../model.ts';
+import { activityFigures, useActivity } from '../cluster/activity.ts';
+import { series } from '../cluster/figures.ts';
+import { isOff } from '../api/model.ts';
 import { Chart, type Line } from './chart.tsx';
 import { Missing } from './missing.tsx';
 import { ProblemBox } from './problem.tsx';

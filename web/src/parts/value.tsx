@@ -1,10 +1,10 @@
 // The result of a call: as a table when it has rows, as a tree, and as it was sent.
 import { useState } from 'preact/hooks';
 
-import type { Json } from '../api.ts';
-import { jsonText } from '../exact_json.ts';
-import { rowsOf } from '../schema.ts';
-import { number, texts } from '../texts.ts';
+import type { Json } from '../api/api.ts';
+import { jsonText } from '../api/exact_json.ts';
+import { rowsOf } from '../calls/schema.ts';
+import { number, texts } from '../base/texts.ts';
 import { Copy } from './copy.tsx';
 import { type Column, Table } from './table.tsx';
 

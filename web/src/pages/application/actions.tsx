@@ -2,14 +2,14 @@
 import { Layers, RotateCw, Undo2 } from 'lucide';
 import { useState } from 'preact/hooks';
 
-import { type Deployment, isUnfinished } from '../../deployments.ts';
+import { type Deployment, isUnfinished } from '../../services/deployments.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
-import { commandService, type Done, repairTitle } from '../../repairs.tsx';
-import { planRollback, whyNoRollback } from '../../rollback.tsx';
-import { link } from '../../route.ts';
-import { mayByRoleOrRule, mayOn } from '../../rules.ts';
-import { texts } from '../../texts.ts';
+import { commandService, type Done, repairTitle } from '../../problems/repairs.tsx';
+import { planRollback, whyNoRollback } from '../../services/rollback.tsx';
+import { link } from '../../base/route.ts';
+import { mayByRoleOrRule, mayOn } from '../../access/rules.ts';
+import { texts } from '../../base/texts.ts';
 import type { Copies } from '../service_copies.tsx';
 import { CopiesDialog } from './change_copies.tsx';
 import { Lacking } from './lacking.tsx';

@@ -1,14 +1,14 @@
 // A change of the number of copies. It shows the node's plan, and starts a rollout that rollout.tsx follows.
 import { useState } from 'preact/hooks';
 
-import { post, query } from '../../api.ts';
-import { copyCount, type Deployment } from '../../deployments.ts';
+import { post, query } from '../../api/api.ts';
+import { copyCount, type Deployment } from '../../services/deployments.ts';
 import { questionOf } from '../../parts/deployment_plan.tsx';
 import { ask, Dialog } from '../../parts/dialog.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
-import { acceptMember, planWithRisks } from '../../risks.ts';
-import { machinesText } from '../../selection_text.ts';
-import { texts } from '../../texts.ts';
+import { acceptMember, planWithRisks } from '../../api/risks.ts';
+import { machinesText } from '../../machines/selection_text.ts';
+import { texts } from '../../base/texts.ts';
 
 const t = texts({
   en: {

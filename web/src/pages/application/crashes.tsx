@@ -1,11 +1,11 @@
 // The recent crashes of a service, each with its last lines.
-import { shortHash } from '../../deployments.ts';
+import { shortHash } from '../../services/deployments.ts';
 import { CommandLine, quoted } from '../../parts/copy.tsx';
 import type { Loaded } from '../../parts/loaded.ts';
 import { Missing } from '../../parts/missing.tsx';
 import { Empty, ProblemBox } from '../../parts/problem.tsx';
-import { texts } from '../../texts.ts';
-import { ago, dateAndTime } from '../../units.ts';
+import { texts } from '../../base/texts.ts';
+import { ago, dateAndTime } from '../../base/units.ts';
 import { Lacking, Uncovered } from './lacking.tsx';
 import { completeSince, type Crash, type CrashList, runsOf, secondsOf } from './records.ts';
 import { useFirstOf } from './show_more.tsx';

@@ -3,8 +3,8 @@ import { Lock } from 'lucide';
 
 import { Icon } from '../../parts/icon.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
-import { mayOn } from '../../rules.ts';
-import { texts } from '../../texts.ts';
+import { mayOn } from '../../access/rules.ts';
+import { texts } from '../../base/texts.ts';
 
 const t = texts({
   en: { rule: 'An administrator can also make you an owner of this service, with the rule `own:{service}`.', uncovered: 'Your rules do not cover the copies on {nodes}.' },

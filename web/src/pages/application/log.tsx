@@ -2,16 +2,16 @@
 import { Radio } from 'lucide';
 import { useState } from 'preact/hooks';
 
-import { useLog } from '../../follow_log.ts';
+import { useLog } from '../../records/follow_log.ts';
 import { CommandLine, quoted } from '../../parts/copy.tsx';
 import { Icon } from '../../parts/icon.tsx';
 import { useSettled } from '../../parts/loaded.ts';
 import { LogView } from '../../parts/log_view.tsx';
 import { Missing } from '../../parts/missing.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
-import { link, parameter, setParameters } from '../../route.ts';
-import { may } from '../../session.ts';
-import { texts } from '../../texts.ts';
+import { link, parameter, setParameters } from '../../base/route.ts';
+import { may } from '../../access/session.ts';
+import { texts } from '../../base/texts.ts';
 import { Line } from '../logs.tsx';
 import { Lacking, Uncovered } from './lacking.tsx';
 

@@ -1,14 +1,14 @@
 // The methods of a service.
-import { query, type Schemas } from '../../api.ts';
-import { services } from '../../live.ts';
-import type { Method } from '../../model.ts';
+import { query, type Schemas } from '../../api/api.ts';
+import { services } from '../../cluster/live.ts';
+import type { Method } from '../../api/model.ts';
 import { useDocument } from '../../parts/loaded.ts';
 import { Empty, ProblemBox } from '../../parts/problem.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { type Column, Table } from '../../parts/table.tsx';
-import { link } from '../../route.ts';
-import { texts } from '../../texts.ts';
-import { duration } from '../../units.ts';
+import { link } from '../../base/route.ts';
+import { texts } from '../../base/texts.ts';
+import { duration } from '../../base/units.ts';
 
 const t = texts({
   en: { methods: 'Methods', method: 'Method', about: 'Description', role: 'Role', cache: 'Cached for', nodes: 'Nodes', none: 'Methods are listed once the service is running.' },

@@ -1,18 +1,18 @@
 // The page of one service: its state, its copies, what they use, how they have crashed, its deployments and its log.
 import { useState } from 'preact/hooks';
 
-import { path, type Schemas } from '../../api.ts';
-import { isRolling } from '../../deployments.ts';
-import { allServices } from '../../failures.ts';
+import { path, type Schemas } from '../../api/api.ts';
+import { isRolling } from '../../services/deployments.ts';
+import { allServices } from '../../services/failures.ts';
 import { Back } from '../../parts/icon.tsx';
 import { useDocument, useEvery } from '../../parts/loaded.ts';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { Problems } from '../../parts/problem_list.tsx';
 import { ServiceState } from '../../parts/service_state.tsx';
-import { followProblems } from '../../problems.ts';
-import { link } from '../../route.ts';
-import { mayByRoleOrRule } from '../../rules.ts';
-import { texts } from '../../texts.ts';
+import { followProblems } from '../../problems/problems.ts';
+import { link } from '../../base/route.ts';
+import { mayByRoleOrRule } from '../../access/rules.ts';
+import { texts } from '../../base/texts.ts';
 import { Accounts } from '../service_accounts.tsx';
 import { type Copies, copiesInterval, CopyTable, ServiceCharts, useGathered } from '../service_copies.tsx';
 import { Endpoints } from '../service_endpoints.tsx';

@@ -1,6 +1,6 @@
 // What the parts of the page derive from the usage, the crashes and the deployments of a service.
-import type { Schemas } from '../../api.ts';
-import type { Deployment } from '../../deployments.ts';
+import type { Schemas } from '../../api/api.ts';
+import type { Deployment } from '../../services/deployments.ts';
 
 export type Usage = Schemas['getServiceUsage'];
 export type Figure = 'cpu_percent' | 'memory_bytes';

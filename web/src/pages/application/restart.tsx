@@ -1,10 +1,10 @@
 // Restarts copies of a service, after a dry run on each of their nodes.
-import { ApiError, path, post, query, type Schemas } from '../../api.ts';
+import { ApiError, path, post, query, type Schemas } from '../../api/api.ts';
 import { ask } from '../../parts/dialog.tsx';
 import { stateWord } from '../../parts/status.tsx';
-import type { Done } from '../../repairs.tsx';
-import { optionsOf } from '../../selection.ts';
-import { texts } from '../../texts.ts';
+import type { Done } from '../../problems/repairs.tsx';
+import { optionsOf } from '../../machines/selection.ts';
+import { texts } from '../../base/texts.ts';
 
 const t = texts({
   en: {

@@ -1,12 +1,12 @@
 // The rollout that is running, is on trial, has failed, or has ended while the page was open, whoever has started it.
 import { useRef } from 'preact/hooks';
 
-import { copyCount, type Deployment, isComplete, isRolling, shortHash } from '../../deployments.ts';
+import { copyCount, type Deployment, isComplete, isRolling, shortHash } from '../../services/deployments.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { Sentence } from '../../parts/sentence.tsx';
 import { lookOf } from '../../parts/status.tsx';
-import { link } from '../../route.ts';
-import { texts } from '../../texts.ts';
+import { link } from '../../base/route.ts';
+import { texts } from '../../base/texts.ts';
 import { Differences } from '../deployments.tsx';
 
 const t = texts({

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { texts } from '../../texts.ts';
+import { texts } from '../../base/texts.ts';
 
 const t = texts({ en: { more: 'Show {n} more' }, ru: { more: 'Показать ещё {n}' } });
 

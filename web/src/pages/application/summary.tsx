@@ -2,11 +2,11 @@
 import { Bug, Cpu, type IconNode, Layers, MemoryStick, Package } from 'lucide';
 import type { ComponentChildren } from 'preact';
 
-import { type Deployment, shortHash } from '../../deployments.ts';
+import { type Deployment, shortHash } from '../../services/deployments.ts';
 import { Icon } from '../../parts/icon.tsx';
-import { number, texts } from '../../texts.ts';
-import { ago, bytes } from '../../units.ts';
-import { versionName } from '../../version_name.ts';
+import { number, texts } from '../../base/texts.ts';
+import { ago, bytes } from '../../base/units.ts';
+import { versionName } from '../../services/version_name.ts';
 import type { Copies } from '../service_copies.tsx';
 import { completeSince, type CrashList, latestTotal, secondsOf, type Usage } from './records.ts';
 

@@ -2,14 +2,14 @@
 import { useSignal } from '@preact/signals';
 import { useLayoutEffect } from 'preact/hooks';
 
-import { path } from '../../api.ts';
-import { type Deployment, shortHash } from '../../deployments.ts';
+import { path } from '../../api/api.ts';
+import { type Deployment, shortHash } from '../../services/deployments.ts';
 import { byteCount, Chart, coreShare, type Mark, type Points } from '../../parts/chart.tsx';
 import { type Loaded, useDocument, useEvery } from '../../parts/loaded.ts';
 import { Missing } from '../../parts/missing.tsx';
 import { Empty, ProblemBox } from '../../parts/problem.tsx';
-import { parameter, setParameters } from '../../route.ts';
-import { texts } from '../../texts.ts';
+import { parameter, setParameters } from '../../base/route.ts';
+import { texts } from '../../base/texts.ts';
 import { copiesInterval } from '../service_copies.tsx';
 import { completeSince, type CrashList, type Figure, lacksOlder, secondsOf, type Usage } from './records.ts';
 

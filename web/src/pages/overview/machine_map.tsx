@@ -2,15 +2,15 @@
 import { Layers, Server } from 'lucide';
 import { useMemo, useState } from 'preact/hooks';
 
-import { nodes } from '../../live.ts';
-import { isOff, type Node } from '../../model.ts';
+import { nodes } from '../../cluster/live.ts';
+import { isOff, type Node } from '../../api/model.ts';
 import { Icon, WarningIcon } from '../../parts/icon.tsx';
 import { lookOf, Status, stateWord } from '../../parts/status.tsx';
-import { type Copy, needsAttention, type Tile, tilesOf } from '../../placement.ts';
-import { reported, reportError } from '../../problems.ts';
-import { link, parameter } from '../../route.ts';
-import { texts } from '../../texts.ts';
-import { ago } from '../../units.ts';
+import { type Copy, needsAttention, type Tile, tilesOf } from '../../services/placement.ts';
+import { reported, reportError } from '../../problems/problems.ts';
+import { link, parameter } from '../../base/route.ts';
+import { texts } from '../../base/texts.ts';
+import { ago } from '../../base/units.ts';
 import { AddNode, LoadMeter, stateOf } from '../nodes.tsx';
 import { UnknownConditions } from './troubles.tsx';
 

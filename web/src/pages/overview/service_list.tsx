@@ -1,20 +1,20 @@
 // Each service with its headline state, and a bar of its copies by their states.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import type { Schemas } from '../../api.ts';
-import { allServices } from '../../failures.ts';
-import { groupsBy } from '../../groups.ts';
-import { isOff } from '../../model.ts';
+import type { Schemas } from '../../api/api.ts';
+import { allServices } from '../../services/failures.ts';
+import { groupsBy } from '../../base/groups.ts';
+import { isOff } from '../../api/model.ts';
 import { useDocument } from '../../parts/loaded.ts';
 import { Missing } from '../../parts/missing.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { ServiceState, stateOfService } from '../../parts/service_state.tsx';
 import { lookOf, stateWord } from '../../parts/status.tsx';
-import type { Copy } from '../../placement.ts';
-import { reported } from '../../problems.ts';
-import { link, parameter } from '../../route.ts';
-import type { ServiceFacts } from '../../service_state.ts';
-import { number, texts } from '../../texts.ts';
+import type { Copy } from '../../services/placement.ts';
+import { reported } from '../../problems/problems.ts';
+import { link, parameter } from '../../base/route.ts';
+import type { ServiceFacts } from '../../services/service_state.ts';
+import { number, texts } from '../../base/texts.ts';
 
 const t = texts({
   en: { title: 'Services', all: 'All services', more: 'and {n} more without a problem', copies: { one: '{n} copy', other: '{n} copies' }, part: '{n} of {total} up' },

@@ -3,17 +3,17 @@ import { Cog, HardDrive, type IconNode, Power, ServerOff } from 'lucide';
 import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 
-import { isOff } from '../../model.ts';
+import { isOff } from '../../api/model.ts';
 import { StaleMark } from '../../parts/fact.tsx';
 import { MissingFacts } from '../../parts/missing.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { Effects, GroupRow, Lines, ProblemList, ProblemRow, Remedies } from '../../parts/problem_list.tsx';
 import { isPhone } from '../../parts/table_layout.ts';
-import { conditions, conditionsError, groupsOf, hasTopic, loadConditions, machineTroubles, problems, reported, type Topic } from '../../problems.ts';
-import type { Done } from '../../repairs.tsx';
-import { link } from '../../route.ts';
-import { session } from '../../session.ts';
-import { number, texts } from '../../texts.ts';
+import { conditions, conditionsError, groupsOf, hasTopic, loadConditions, machineTroubles, problems, reported, type Topic } from '../../problems/problems.ts';
+import type { Done } from '../../problems/repairs.tsx';
+import { link } from '../../base/route.ts';
+import { session } from '../../access/session.ts';
+import { number, texts } from '../../base/texts.ts';
 
 const t = texts({
   en: {

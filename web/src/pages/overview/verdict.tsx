@@ -1,15 +1,15 @@
 // The first thing on the overview: whether the cluster is healthy, and the cluster's main figures.
 import { CircleCheck, CircleDashed, CircleQuestionMark, type IconNode, OctagonAlert, TriangleAlert } from 'lucide';
 
-import { figureOf } from '../../figures.ts';
-import { lostSince, nodes, samples } from '../../live.ts';
+import { figureOf } from '../../cluster/figures.ts';
+import { lostSince, nodes, samples } from '../../cluster/live.ts';
 import { Icon } from '../../parts/icon.tsx';
 import { useProblemEnd } from '../../parts/problem_list.tsx';
 import type { Tone } from '../../parts/status.tsx';
-import { conditions, conditionsError, machineTroubles, problems, quorum, reported, reportError } from '../../problems.ts';
-import type { ServiceFacts } from '../../service_state.ts';
-import { number, texts } from '../../texts.ts';
-import { duration } from '../../units.ts';
+import { conditions, conditionsError, machineTroubles, problems, quorum, reported, reportError } from '../../problems/problems.ts';
+import type { ServiceFacts } from '../../services/service_state.ts';
+import { number, texts } from '../../base/texts.ts';
+import { duration } from '../../base/units.ts';
 
 const t = texts({
   en: {
