@@ -6,7 +6,7 @@ import json
 import time
 
 from testbed.local import node as harness
-from testbed.local.node import Node, NodeCase
+from testbed.local.node import Folders, Node, NodeCase
 from testbed.local.tokens import SECRET, decode, hs256
 from testbed.wire import LOOP, until
 
@@ -73,7 +73,8 @@ class Sessions(NodeCase):
         token = self.node.token("operator")
         answer = self.browser.log_in(token=token)
         self.assertEqual((answer.json["subject"], answer.json["role"]), ("client", "operator"))
-        self.assertEqual(list(self.browser.cookies.values()), [token])
+        self.browser.request("DELETE", "/auth/session", headers=CSRF)
+        self.assertEqual(self.node.request("GET", "/services", headers={"Authorization": f"Bearer {token}"}).status, 200)
         narrow = self.browser.log_in(token=token, role="viewer")
         self.assertEqual((narrow.json["subject"], narrow.json["role"]), ("client", "viewer"))
         self.assertError(self.browser.request("POST", "/auth/session", {"token": "nonsense"}), 401, "unauthenticated")
@@ -82,9 +83,27 @@ class Sessions(NodeCase):
     def test_logging_out_ends_the_cookie(self):
         self.browser.log_in()
         self.assertError(self.browser.request("DELETE", "/auth/session"), 403, "forbidden")
+        stolen = dict(self.browser.cookies)
         self.assertEqual(self.browser.request("DELETE", "/auth/session", headers=CSRF).status, 204)
         self.assertEqual(self.browser.cookies, {})
+        self.browser.cookies = stolen
         self.assertError(self.browser.request("GET", "/auth/session"), 401, "unauthenticated")
+
+    def test_a_restart_keeps_the_open_sessions_and_reopens_none(self):
+        folders = Folders()
+        self.addCleanup(folders.close)
+        first = Node(folders=folders)
+        self.addCleanup(first.close)
+        staying, leaving = Browser(first), Browser(first)
+        staying.log_in()
+        leaving.log_in()
+        stolen = dict(leaving.cookies)
+        leaving.request("DELETE", "/auth/session", headers=CSRF)
+        leaving.cookies = stolen
+        first.stop()
+        staying.node = leaving.node = Node(folders=folders, port=first.port)
+        self.addCleanup(staying.node.close)
+        self.assertEqual([browser.request("GET", "/services").status for browser in (staying, leaving)], [200, 401])
 
     def refused(self, reason, method, path, headers):
         answer = self.browser.request(method, path, {} if method == "POST" else None, headers)

@@ -83,9 +83,23 @@ class Revoking(NetworkCase):
         refused = self.laptop.ran("worker", "--coord", self.first.at, "--join-token", join["token"])
         self.assertIn("join token: unknown", refused.stderr)
 
-    def test_a_revocation_that_may_be_a_typing_error_warns(self):
-        self.assertIn("there is no user nobody", self.first.ran("token", "revoke", "--user", "nobody").stderr)
-        self.assertIn("could not be verified", self.first.ran("token", "revoke", "deadbeef").stderr)
+    def test_a_revocation_that_matches_no_known_token_fails(self):
+        for words in ("--user", "nobody"), ("deadbeef",):
+            ran = self.first.ran("token", "revoke", *words)
+            self.assertNotEqual(ran.returncode, 0)
+            self.assertRegex(ran.stderr, f"{words[-1]}: no .* is known")
+
+    def test_a_token_is_listed_until_it_is_revoked(self):
+        def listed():
+            return [row["id"] for row in self.first.json("token", "ls", "--access")["tokens"] if row["subject"] == "robot"]
+        first, second, _ = (self.first.run("token", "issue", "--subject", "robot", "-q").strip() for _ in range(3))
+        newest, _, oldest = listed()
+        self.first.run("token", "revoke", second)
+        self.assertEqual(listed(), [newest, oldest])
+        self.first.run("token", "revoke", oldest)
+        self.assertIn("revoked", self.second.run("nodes", "--token", first, code=4))
+        self.first.run("token", "revoke", "--user", "robot")
+        self.assertEqual(listed(), [])
 
     def test_no_token_is_issued_under_another_name_than_the_one_requested(self):
         self.log_in("bob")

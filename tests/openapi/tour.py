@@ -78,6 +78,7 @@ class Tour:
         until(lambda: self.use("broadcast", method="system/ping")["success_count"] == 2, "both workers respond", 60)
         self.use("refreshFacts")
         self.use("listJoinTokens")
+        self.use("listAccessTokens")
         self.use("deleteJoinToken", token["id"])
         self.off.switch_off(signal.SIGTERM)
         self.wait("getNode", "off", "left")

@@ -196,11 +196,13 @@ void respond_error(ApiContext& api, const Request& request, HttpExchange& exchan
 
 std::optional<Result<CallerPtr>> authenticate_session(ApiContext& api, const Request& request) {
   if (request.headers.cookie.empty()) return std::nullopt;
-  const Result<std::string_view> token = find_session(request.headers.cookie, api.settings.port);
-  if (!token) return fail(token.error());
-  if (token->empty()) return std::nullopt;
+  const Result<std::string_view> cookie = find_session(request.headers.cookie, api.settings.port);
+  if (!cookie) return fail(cookie.error());
+  if (cookie->empty()) return std::nullopt;
   if (auto usable = check_session_use(request.http.method, request.headers.page()); !usable)
     return fail(std::move(usable.error()));
+  const Result<std::string> token = api.settings.sessions->token_of(*cookie);
+  if (!token) return fail(token.error());
   return api.authenticator.authenticate(*token, api.clock.wall());
 }
 

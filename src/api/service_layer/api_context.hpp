@@ -18,6 +18,7 @@
 #include "audit/node_audit.hpp"
 #include "auth/authenticator.hpp"
 #include "auth/failed_logins.hpp"
+#include "auth/open_sessions.hpp"
 #include "auth/request_rates.hpp"
 #include "base/json/json.hpp"
 #include "base/log/log.hpp"
@@ -56,6 +57,7 @@ struct ApiSettings {
   std::size_t result_limit = 16 * 1024 * 1024;          ///< bytes of one response; this much memory per call
   std::size_t batch_limit = RequestRates::min_at_once;  ///< requests in one batch
   RequestRates* request_rates = nullptr;                ///< shared by all loops; outlives them
+  std::shared_ptr<OpenSessions> sessions = std::make_shared<OpenSessions>();  ///< shared by all loops
   TraceSampler trace_sampler;
   /// Identify the node that sends a request: by its certificate, or in local mode by the token that it has signed.
   std::function<Result<CallerPtr>(const TlsPeer& peer, const RoutePolicy& policy)> identify_peer;

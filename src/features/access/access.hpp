@@ -150,7 +150,7 @@ class AccessFeature final : public Feature, public MachineInventory {
 
 // The pointers are null in local mode, and `enrolment` also on a worker.
 [[nodiscard]] std::vector<Route> token_routes(AccessControl* access);
-[[nodiscard]] std::vector<Route> session_routes(AccessControl* access);
+[[nodiscard]] std::vector<Route> session_routes(const AccessContext& node, AccessControl* access);
 [[nodiscard]] std::vector<Route> access_routes(const AccessContext& node, AccessControl* control);
 [[nodiscard]] std::vector<Route> user_routes(const AccessContext& node, const AccessFeature& access,
                                              AccessControl* control);

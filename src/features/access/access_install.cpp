@@ -78,7 +78,7 @@ void AccessFeature::add_routes() {
   sso_.emplace(node_, control, enrolment());
   sso_logins_.emplace(node_, control, *sso_);
   for (const auto& routes :
-       {token_routes(control), session_routes(control), user_routes(node_, *this, control),
+       {token_routes(control), session_routes(node_, control), user_routes(node_, *this, control),
         access_routes(node_, control), sso_routes(control, *sso_, *sso_logins_), rule_routes(node_, control),
         removal_routes(node_, control)})
     node_.add_routes(routes);

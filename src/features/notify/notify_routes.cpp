@@ -155,6 +155,7 @@ Result<NotifyListing> Notifier::list(const Caller& reader) {
 
 void Notifier::set(const RouteChange<NotifyReceiver, ReceiverRow>& change) {
   const NotifyReceiver& to = change.body();
+  const std::string name = to.name;
   if (!to.runbook.empty())
     if (auto usable = node_.jobs->check_runbook(to.runbook, true); !usable)
       return change.done(fail(usable.error()));
@@ -165,6 +166,11 @@ void Notifier::set(const RouteChange<NotifyReceiver, ReceiverRow>& change) {
                                                            other->level() < extended_receivers_level)
       return change.done(fail(Errc::conflict, "--format and --skip-watched: the coordinator " + id +
                                                   " runs an earlier release; upgrade it first"));
+  const auto destination = [&] {
+    const NotifyReceiver* const stored = table_.snapshot().find(name);
+    return stored == nullptr ? std::string() : stored->url + stored->runbook;
+  };
+  const std::string before = destination();
   propose(change, [&](NotifyTable& table) -> Result<ReceiverRow> {
     if (auto same = table.check_unchanged(to.name, change.call().query.get("if_match")); !same)
       return fail(same.error());
@@ -172,6 +178,7 @@ void Notifier::set(const RouteChange<NotifyReceiver, ReceiverRow>& change) {
     table.authors[to.name] = change.user();
     return ReceiverRow{to};
   });
+  if (destination() != before) ledger_.remove(name + "/answer");  // it says nothing about the new address
 }
 
 void Notifier::remove(const RouteChange<NoBody, RemovedReceiver>& change) {

@@ -180,6 +180,8 @@ const std::array option_keys = std::to_array<Key<Options>>({
        to.random_order = true;
        return {};
      }},
+    {"strict_select", [](Options& to, auto key, Value& value) { return assign(to.is_strict, parse_flag(key, value)); }},
+    {"detached", [](Options& to, auto key, Value& value) { return assign(to.is_detached, parse_flag(key, value)); }},
     {"dry_run", [](Options& to, auto key, Value& value) { return assign(to.dry_run, parse_flag(key, value)); }},
 });
 
@@ -251,6 +253,10 @@ Result<BroadcastOptions> read_broadcast_request(Value body, const NodeRows& rows
   Result<BroadcastOptions> options = BroadcastOptions::read(std::move(body));
   if (!options) return options;
   if (auto valid = check_exclusions(options->select, rows); !valid) return fail(std::move(valid.error()));
+  if (!options->is_strict) return options;
+  if (const auto unmatched = NodeSelector{.nodes = options->select.nodes}.unmatched(rows); !unmatched.empty())
+    return fail(Errc::invalid_params, "select: '" + unmatched.front().term +
+                                          "', or a part of it, matches no node; correct or remove it");
   return options;
 }
 

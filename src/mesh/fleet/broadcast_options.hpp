@@ -25,6 +25,8 @@ struct BroadcastOptions : FanOutRules {
   std::chrono::milliseconds node_timeout{0};  ///< for each call; 0: the method's own timeout
   bool random_order = false;
   bool dry_run = false;
+  bool is_strict = false;    ///< a name or glob that matches no node is refused
+  bool is_detached = false;  ///< it continues when its client disconnects
 
   /// invalid_request when the method is missing or a member is unknown (the error suggests the nearest known
   /// one); invalid_params for an invalid value; node_not_found when an empty list of nodes is the only selector.

@@ -13,10 +13,19 @@
 namespace p2p {
 
 ClusterFiles all_cluster_files() {
-  static constexpr std::array all{
-      vars_file,           own_vars_file,     runbooks_file,           schedules_file,       notify_file,
-      notify_queue_file,   deployments_file,  deployment_options_file, raised_problems_file, sso_file,
-      known_services_file, lasting_drain_file};
+  static constexpr std::array all{vars_file,
+                                  own_vars_file,
+                                  runbooks_file,
+                                  schedules_file,
+                                  notify_file,
+                                  notify_queue_file,
+                                  deployments_file,
+                                  deployment_options_file,
+                                  raised_problems_file,
+                                  sso_file,
+                                  known_services_file,
+                                  lasting_drain_file,
+                                  sessions_file};
   return all;
 }
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <iterator>
 
+#include "base/time/units.hpp"
 #include "config/config_text.hpp"
 #include "model/protocol_level.hpp"
 #include "node/cache_metrics.hpp"
@@ -201,6 +202,7 @@ Value NodeState::config() const {
   for (Value& key : all.make_object().front().second.make_array()) {  // values that the node chose itself
     if (key["key"] == "node.id") key.set("value", facts_.node_id);
     if (key["key"] == "node.port") key.set("value", facts_.listen.port);
+    if (key["key"] == "auth.token_ttl") key.set("value", duration_text(parts_.token_lifetime));
   }
   return all;
 }

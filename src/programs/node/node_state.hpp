@@ -59,6 +59,7 @@ class NodeState final : public NodeView {
     const std::vector<std::unique_ptr<Feature>>& features;
     std::function<bool()> is_scanned;  ///< whether the services folder has been read
     std::function<std::vector<FeatureProblem>()> leftover_problems;
+    const std::chrono::seconds& token_lifetime;  ///< in force; its default depends on the mode
   };
   /// The parts that are created later, because they need this object.
   struct Connected {

@@ -104,6 +104,7 @@ constexpr RoleRow role_table[] = {
     {"POST", "/peer/audit/faults", "-----y"},
     {"GET", "/cluster/logs", "---yy-", "own"},
     {"GET", "/cluster/audit", "----y-", "audit"},
+    {"GET", "/admin/tokens", "----y-"},
     {"GET", "/cluster/traces", "--yyyy"},
     {"GET", "/cluster/problems", "--yyyy"},
     {"GET", "/events", "--yyyy"},

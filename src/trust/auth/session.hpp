@@ -1,4 +1,4 @@
-// Sessions of browsers: the token of a login in a cookie that scripts cannot read. A browser adds the cookie to every
+// Sessions of browsers: a cookie that scripts cannot read (open_sessions.hpp). A browser adds the cookie to every
 // request for this node, whichever page makes it; so a request with it counts only when it comes from a page of the
 // node itself, and one that changes something also needs a header that other sites cannot send.
 //
@@ -20,7 +20,7 @@ struct PageHeaders {
   std::string_view csrf{};                          ///< X-P2P-CSRF
 };
 
-/// The token in this node's cookie, from the header `Cookie`; empty without one. unauthenticated when there are two:
+/// The value of this node's cookie, from the header `Cookie`; empty without one. unauthenticated when there are two:
 /// then another site or node has set one of them.
 [[nodiscard]] Result<std::string_view> find_session(std::string_view cookies, std::uint16_t port);
 

@@ -34,6 +34,7 @@ ROUTES = [
     ("GET", "/audit", "admin"),
     ("GET", "/cluster/logs", "operator"),
     ("GET", "/cluster/audit", "admin"),
+    ("GET", "/admin/tokens", "admin"),
     ("GET", "/cluster/traces", "viewer"),
     ("GET", "/cluster/problems", "viewer"),
     ("GET", "/cluster/activity", "viewer"),

@@ -15,11 +15,11 @@ Digest keyed_request_digest(const Request& request) {
   return digest.add(as_text(rights_digest(*request.caller))).finish();
 }
 
-std::string_view token_of_request(const ApiContext& api, const Request& request) {
-  const Result<std::string_view> token = request.headers.authorization.empty()
-                                             ? find_session(request.headers.cookie, api.settings.port)
-                                             : bearer_token(request.headers.authorization);
-  return token.value_or(std::string_view());
+std::string token_of_request(const ApiContext& api, const Request& request) {
+  if (!request.headers.authorization.empty())
+    return std::string(bearer_token(request.headers.authorization).value_or(""));
+  const std::string_view cookie = find_session(request.headers.cookie, api.settings.port).value_or("");
+  return api.settings.sessions->token_of(cookie).value_or("");
 }
 
 bool names_own_method(ApiContext& api, const Request& request) {
@@ -38,7 +38,7 @@ class ClaimedExchange final : public HttpExchange, public std::enable_shared_fro
 
   void start(const Request& request, const Digest& digest) {
     if (claims_ == nullptr) return run(request);
-    const std::string_view token = token_of_request(api_, request);
+    const std::string token = token_of_request(api_, request);
     const bool is_own_token =
         token.substr(0, token.find('.')) == api_.authenticator.keys().signing().header();
     claims_->claim({*request.caller, token, is_own_token, request.headers.idempotency_key, digest},

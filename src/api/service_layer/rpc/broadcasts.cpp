@@ -56,6 +56,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     left_ = to_value(nodes.left);
     target_domain_ = options.target_domain;
     method_ = options.method;
+    is_detached_ = options.is_detached;
     const Request& request = **request_;
     BroadcastOrigin origin{request.caller, request.http.client_name().text(), request.call_options()};
     broadcast_ =
@@ -111,7 +112,8 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
     if (left_.size() > 0) summary.set("left", left_);
     if (const auto& match = (**request_).fact_match) match->report_in(summary);
     completion_.report_in(summary);
-    if (!broadcast_->is_over()) summary.set("complete", false);
+    if (!broadcast_->is_over())
+      summary.set("complete", false).set("unfinished", to_value(broadcast_->unfinished_nodes()));
     summary.set("target_domain", target_domain_);
     summary.set("running", !broadcast_->is_over());
     summary.set("trace_id", trace_text((**request_).trace));
@@ -222,7 +224,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   }
 
   void on_client_disconnected() override {
-    broadcast_->stop("client");  // before it is resumed, or it would call further nodes
+    if (!is_detached_) broadcast_->stop("client");  // before it is resumed, or it would call further nodes
     broadcast_->set_paused(false);
   }
 
@@ -235,7 +237,7 @@ class Broadcasts::Run final : private BroadcastListener, private HttpExchangeLis
   std::vector<std::string> rows_;  // by index of the node; empty: not received yet
   std::size_t bytes_ = 0;
   Executor::TimerId keepalive_timer_ = 0;
-  bool self_excluded_ = false;
+  bool self_excluded_ = false, is_detached_ = false;
   Value left_, target_domain_;
   std::string method_;
 };

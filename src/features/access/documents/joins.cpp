@@ -59,9 +59,13 @@ constexpr std::array issued_join_token_fields{
         .omit_empty()};
 
 constexpr std::array join_token_row_fields{
-    field<&JoinTokenRow::id>("id"), field<&JoinTokenRow::purpose>("purpose"),
-    field<&JoinTokenRow::uses_left>("uses_left"), field<&JoinTokenRow::expires>("expires"),
-    embedded<&JoinTokenRow::shown>()};
+    field<&JoinTokenRow::id>("id"),
+    field<&JoinTokenRow::purpose>("purpose"),
+    field<&JoinTokenRow::uses_left>("uses_left"),
+    field<&JoinTokenRow::expires>("expires"),
+    embedded<&JoinTokenRow::shown>(),
+    field<&JoinTokenRow::user>("user", "Whom a claim token invites").omit_empty(),
+    field<&JoinTokenRow::issued_by>("issued_by").omit_empty()};
 
 constexpr std::array join_token_list_fields{field<&JoinTokenList::tokens>("tokens")};
 

@@ -43,6 +43,7 @@ struct JoinTokenRow {
   int uses_left = 0;
   WallTime expires{};
   ShownTerms shown{};
+  std::string user{}, issued_by{};
   static const DocumentType document;
 };
 

@@ -59,7 +59,10 @@ Result<bool> must_revoke_owner(const Machine* owner, const Machine& joining, con
 }
 
 JoinTokenRow token_row(const EnrolmentEntry& token) {
-  return {token.id, std::string(purpose_name(token.purpose)), token.uses_left, token.expires, {token.terms}};
+  const Value& issuer = token.issuer["subject"];
+  return {
+      token.id,   std::string(purpose_name(token.purpose)),    token.uses_left, token.expires, {token.terms},
+      token.user, issuer.is_string() ? issuer.as_string() : ""};
 }
 
 void preview_new_token(const EnrolmentEntry& token, Differences& differences) {

@@ -66,9 +66,14 @@ namespace {
 /// that is recorded is refused; without it nobody could look for the reason.
 constexpr std::chrono::seconds longest_unrecorded{60};
 
-/// What the audit log tells of a token besides its subject, role and id.
-Value describe_grant(const TokenGrant& grant, const IssuedToken& token) {
-  Value shown{{"expires", rfc3339(token.expires)}};
+/// What the audit log tells of a token besides its subject, role and id. GET /admin/tokens reads it.
+Value describe_grant(ApiContext& api, const Request& request, const TokenGrant& grant,
+                     const IssuedToken& token) {
+  Value shown{{"expires", rfc3339(token.expires)}, {"kid", api.authenticator.keys().signing().kid()}};
+  if (const CallerPtr holder = api.authenticator.authenticate(token.text, api.clock.wall()).value_or(nullptr);
+      holder != nullptr && holder->credential)
+    shown.set("origin", holder->credential->to_value());
+  if (request.route->pattern == "/auth/session") shown.set("in_browser", true);
   if (!grant.issued_by.empty()) shown.set("issued_by", grant.issued_by);
   Value scopes = Value::array();
   for (const Scope& scope : grant.scopes) scopes.push_back(scope.text);
@@ -79,7 +84,7 @@ Value describe_grant(const TokenGrant& grant, const IssuedToken& token) {
 }  // namespace
 
 void issue_token(ApiContext& api, const Request& request, HttpExchange& exchange, const TokenGrant& grant,
-                 TokenResponse respond, bool is_recorded) {
+                 const TokenResponse& respond, bool is_recorded) {
   Result<IssuedToken> token = api.authenticator.issue(grant, api.clock.wall());
   if (!token) return respond_error(api, request, exchange, token.error());
   if (!is_recorded) return respond(api, request, exchange, grant, *token);
@@ -91,7 +96,7 @@ void issue_token(ApiContext& api, const Request& request, HttpExchange& exchange
   caller->amr = grant.amr;
   event.caller = caller;
   event.outcome = "ok";
-  event.params = describe_grant(grant, *token);
+  event.params = describe_grant(api, request, grant, *token);
   api.node.audit().record(
       event, [&api, &exchange, request_copy = copy_request(request), respond, grant,
               token = *std::move(token), is_brief = grant.lifetime <= longest_unrecorded](bool written) {

@@ -1,6 +1,7 @@
 // What POST /auth/token and POST /auth/session share: who requests a token, and its way to the client.
 #pragma once
 
+#include <functional>
 #include <optional>
 
 #include "access/users/access_control.hpp"
@@ -26,11 +27,11 @@ namespace p2p {
 /// The body as an object; empty without one.
 [[nodiscard]] Result<Value> read_login(const ApiContext& api, const Request& request);
 
-using TokenResponse = void (*)(ApiContext&, const Request&, HttpExchange&, const TokenGrant&,
-                               const IssuedToken&);
+using TokenResponse =
+    std::function<void(ApiContext&, const Request&, HttpExchange&, const TokenGrant&, const IssuedToken&)>;
 
 /// Issues the token, and calls `respond` when its audit record is on disk; at once when it needs none.
 void issue_token(ApiContext& api, const Request& request, HttpExchange& exchange, const TokenGrant& grant,
-                 TokenResponse respond, bool is_recorded = true);
+                 const TokenResponse& respond, bool is_recorded = true);
 
 }  // namespace p2p

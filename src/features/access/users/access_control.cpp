@@ -204,6 +204,12 @@ void AccessControl::revoke_tokens(const RevocationRequest& request, Done done, c
                      Value{{"hint", "p2p_admin user show " + subject}}));
   result.device_of = owner_of_device(id);
   if (!result.device_of.empty()) result.warnings = earlier_coordinator_warnings();
+  if (const AccessTablePtr current = table(); const User* const user = current->find_user(subject))
+    for (const ApiKey& key : user->api_keys)
+      result.warnings.push_back(
+          fmt::format("the API key {0} of {1} keeps working, and gets new tokens; to end it, run `p2p_admin "
+                      "token revoke {0}`",
+                      key.id, subject));
   const WallTime now = parts_.clock.wall();
   revoke(
       [subject, id, now, owner = result.device_of](AccessTable& table) {

@@ -216,7 +216,7 @@ Result<JobSpec> read_submission(Jobs& jobs, Value body) {
     return spec;  // without the rows of all machines
   const std::vector<NodeSelector::Unmatched> unmatched = terms->unmatched(jobs.read_machines());
   if (unmatched.empty()) return spec;
-  return invalid_job("strict_select: '" + unmatched.front().term +
+  return invalid_job("select: '" + unmatched.front().term +
                      "', or a part of it, matches no node; correct or remove it");
 }
 

@@ -1,4 +1,5 @@
-// GET /audit: the records of this node's audit log. GET /cluster/audit: those of all nodes.
+// GET /audit: the records of this node's audit log. GET /cluster/audit: those of all nodes. GET /admin/tokens: those
+// of the access tokens that are still valid.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -6,6 +7,7 @@
 #include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "records/audit/audit_match.hpp"
+#include "records/audit/issued_tokens.hpp"
 #include "records/logs/log_query.hpp"
 #include "records/paging/cluster_page.hpp"
 #include "records/records.hpp"
@@ -235,6 +237,35 @@ void cluster_audit(const RetiredMachines& retired, ApiContext& api, const Reques
                     });
 }
 
+void list_access_tokens(ApiContext& api, const Request& request, HttpExchange& exchange) {
+  constexpr std::chrono::hours longest_life{24};
+  constexpr std::size_t recorded_digits = 8;
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
+  Result<ClusterPage> page = ClusterPage::read(*query, audit_shape, "admin/tokens");
+  if (!page) return respond_error(api, request, exchange, page.error());
+  const std::string id(query->get("id").substr(0, recorded_digits)), subject(query->get("subject"));
+  page->name = "tokens";
+  page->method = "read_audit";
+  page->order = RowOrder("-ts");
+  page->params = Value{{"action", "token.issue"},
+                       {"text", id.empty() ? subject : id},
+                       {"since", rfc3339(api.clock.wall() - longest_life)}};
+  page->amend = [&api, id, subject, has_all = query->has("all")](Value& response) {
+    Array tokens;
+    for (const Value& record : std::as_const(response)["tokens"].as_array()) {
+      const std::optional<Value> row = issued_token_row(api, record);
+      if (!row || (!id.empty() && (*row)["id"] != Value(id)) ||
+          (!subject.empty() && (*row)["subject"] != Value(subject)))
+        continue;
+      if (has_all || ((*row)["revoked"] == Value(false) && (*row)["in_browser"] == Value(false)))
+        tokens.push_back(*row);
+    }
+    response.set("tokens", std::move(tokens));
+  };
+  respond_cluster_page(api, request, exchange, NodeFilter(), *std::move(page));
+}
+
 }  // namespace
 
 std::vector<Route> audit_routes(RetiredMachines retired) {
@@ -266,6 +297,14 @@ std::vector<Route> audit_routes(RetiredMachines retired) {
                  "reason": {"type": "string", "enum": ["forgotten", "removed", "replaced"]},
                  "retired_at": {"type": ["string", "null"]}}}}, "retired_total": {"type": "integer"},
                  "next_cursor": {"type": ["string", "null"]}}})"}},
+      {.verb = "GET", .pattern = "/admin/tokens", .handler = &list_access_tokens,
+       .policy = {.min_role = Role::admin, .scope = "read:audit"}, .query = {"limit", "cursor", "id", "subject", "all"},
+       .doc = {.id = "listAccessTokens", .tag = "Access", .summary = "List the access tokens that are valid",
+               .description = "They are found in the audit logs of all nodes. A page can be empty although another one follows.",
+               .parameters = {{"id", "access_token_id"}, {"subject", "access_token_subject"}, {"all", "all_access_tokens"}},
+               .response = R"({"type": "object", "required": ["tokens", "nodes", "next_cursor"],
+                 "properties": {"tokens": {"type": "array", "items": {"$ref": "#/components/schemas/AccessToken"}},
+                 "nodes": {"$ref": "#/components/schemas/ReadNodes"}, "next_cursor": {"type": ["string", "null"]}}})"}},
   };
   // clang-format on
 }

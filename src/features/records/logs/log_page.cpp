@@ -11,6 +11,12 @@
 #include "records/paging/cluster_cursor.hpp"
 
 namespace p2p {
+namespace {
+
+constexpr std::string_view lost_lines_text =
+    "older log lines of this node are no longer kept; raise log.ring to keep more";
+
+}  // namespace
 
 LogPageEnd::LogPageEnd(const std::string& before, const std::string& node) {
   if (before.empty()) return;
@@ -37,14 +43,17 @@ LogRing::Line lost_lines_notice(const LogRing& ring, WallTime since) {
   const std::vector<LogRing::Line> oldest = ring.read_after(0);
   if (since == WallTime{} || oldest.empty() || oldest.front()->sequence == 1 || oldest.front()->time < since)
     return nullptr;
-  return std::make_shared<const LogLine>(
-      LogLine{.sequence = oldest.front()->sequence - 1,
-              .time = oldest.front()->time,
-              .level = LogLevel::warn,
-              .trace = {},
-              .logger = "Log",
-              .message = "older log lines of this node are no longer kept; raise log.ring to keep more",
-              .fields = {}});
+  return std::make_shared<const LogLine>(LogLine{.sequence = oldest.front()->sequence - 1,
+                                                 .time = oldest.front()->time,
+                                                 .level = LogLevel::warn,
+                                                 .trace = {},
+                                                 .logger = "Log",
+                                                 .message = std::string(lost_lines_text),
+                                                 .fields = {}});
+}
+
+bool is_lost_lines_notice(const Value& row) {
+  return row["logger"] == Value("Log") && row["message"] == Value(lost_lines_text);
 }
 
 std::string LogPosition::text() const { return fmt::format("{:x}.{}", run, sequence); }

@@ -61,6 +61,7 @@ class LogPageEnd {
 
 /// Stands in for the lines that were asked for by their time but are no longer kept; null when there are none.
 [[nodiscard]] LogRing::Line lost_lines_notice(const LogRing& ring, WallTime since);
+[[nodiscard]] bool is_lost_lines_notice(const Value& row);
 
 /// Throws Error invalid_params. `now`: for `since`.
 [[nodiscard]] LogQuery log_query_of(const system_service::LogFilter& filter, WallTime now);

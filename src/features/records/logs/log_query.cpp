@@ -115,7 +115,8 @@ bool LogQuery::matches(const LogLine& line) const {
   if (!loggers.empty() && !fits_any(loggers, line.logger)) return false;
   if (!services.empty() && !matches_service(line)) return false;
   if (!grep.empty() && !line.message.contains(grep) && !has_trace_id(line, grep)) return false;
-  if (q.empty() || contains_text(line.message, q) || contains_text(line.logger, q)) return true;
+  if (q.empty() || contains_text(line.message, q) || contains_text(line.logger, q) || has_trace_id(line, q))
+    return true;
   return line.fields.is_object() && contains_text(json::dump(line.fields), q);
 }
 

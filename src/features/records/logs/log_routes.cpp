@@ -4,6 +4,7 @@
 #include "base/text/lower_case.hpp"
 #include "base/time/units.hpp"
 #include "records/logs/log_follow.hpp"
+#include "records/logs/log_page.hpp"
 #include "records/logs/log_query.hpp"
 #include "records/paging/cluster_follow.hpp"
 #include "records/paging/cluster_page.hpp"
@@ -161,6 +162,16 @@ Value filters_of(const Query& query, const LogQuery& read) {
   return params;
 }
 
+/// A node says where its log begins only if it is asked for older lines. A service's log continues in the journal.
+void ask_how_far_logs_reach(ClusterPage& page) {
+  page.params.set("since", rfc3339(WallTime(std::chrono::days(1))));
+  page.note_of = [](const Value& row) -> std::string {
+    if (!is_lost_lines_notice(row) || !row["timestamp"].is_string()) return {};
+    return "its log was searched back to " + row["timestamp"].as_string() +
+           "; older lines are no longer kept (see the setting log.ring)";
+  };
+}
+
 void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
@@ -186,6 +197,7 @@ void cluster_logs(ApiContext& api, const Request& request, HttpExchange& exchang
   page.position = log_query->cursor;
   page.limit_parameter = "tail";
   if (!log_query->services.empty()) page.timeout = service_log_timeout;
+  if (log_query->services.empty() && !query->has("since")) ask_how_far_logs_reach(page);
   page.fields = log_query->fields;
   page.reversed = !log_query->newest_first;
   respond_cluster_page(api, admitted, exchange, *nodes, std::move(page));

@@ -20,9 +20,18 @@ struct PageRows {
     (has_rows ? responded : missed).push_back(row.node);
     if (!has_rows) return;
     Array& found = row.result.make_array();
+    if (page.note_of) take_notes(row.node, found);
     if (page.method == read_log) std::ranges::reverse(found);
     const bool has_more = page.method == "read_journal" && take_remarks(row.node, found);
     rows.add(row.node, std::move(found), has_more);
+  }
+
+  void take_notes(const std::string& node, Array& found) {
+    std::erase_if(found, [&](const Value& row) {
+      const std::string note = page.note_of(row);
+      if (!note.empty()) remarks[node].set("note", note);
+      return !note.empty();
+    });
   }
 
   /// Removes the rows that are no entries (see JournalLines). Returns whether the node has more entries than it sent.

@@ -33,6 +33,8 @@ struct ClusterPage {
   std::chrono::milliseconds timeout = cluster_read_timeout;
   Value further_members = Value::object();  ///< of the response
   std::function<void(Value& response)> amend{};
+  /// A row for which this returns a text is left out, and the text becomes the `note` of its node.
+  std::function<std::string(const Value& row)> note_of{};
 
   /// Reads limit=, cursor= and fields=. `list` tells the cursors of this list from others.
   [[nodiscard]] static Result<ClusterPage> read(const Query& query, const ListShape& shape,

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <set>
 
+#include "base/json/json.hpp"
 #include "base/time/units.hpp"
 #include "records/paging/cluster_page.hpp"
 #include "records/records.hpp"
@@ -44,12 +45,14 @@ struct TraceSearch {
   std::string trace;
   Responder respond;
   std::set<std::string> visited;
-  Array spans{};
+  Array spans{}, unreachable{};
 
-  /// If a node does not respond, its spans are missing.
   static void take(const std::shared_ptr<TraceSearch>& search, const std::vector<FanOutRow>& responses) {
     std::vector<std::string> next;
-    for (const FanOutRow& response : responses) search->add(response.result["spans"], next);
+    for (const FanOutRow& response : responses) {
+      search->add(response.result["spans"], next);
+      if (!response.ok()) search->unreachable.emplace_back(response.node);
+    }
     if (next.empty()) return search->end();
     fan_out(
         search->peers.loop(), std::move(next), Peers::request_rules,
@@ -76,7 +79,9 @@ struct TraceSearch {
                "unknown trace " + trace +
                    ": this node keeps only its most recent calls, and a sample of them under load"));
     std::ranges::sort(spans, {}, [](const Value& span) { return span["started_at"].get<std::string>(); });
-    respond(Value{{"trace_id", trace}, {"spans", Value(std::move(spans))}});
+    Value document{{"trace_id", trace}, {"spans", Value(std::move(spans))}};
+    if (!unreachable.empty()) document.set("unreachable", std::move(unreachable));
+    respond(std::move(document));
   }
 };
 
@@ -106,6 +111,21 @@ void list_traces(NodeContext& node, ApiContext& api, const Request& request, Htt
   respond_list(api, request, exchange, list_query->page(std::move(rows)), traces_shape);
 }
 
+/// A call that was passed on is recorded by both nodes. The first has the caller's outcome and the whole duration.
+void drop_second_halves(Value& response) {
+  Array calls = std::as_const(response)["traces"].as_array();
+  const auto key = [](const Value& call, const char* from, const char* to) {
+    return json::dump(Value(Array{call["trace_id"], call["method"], call[from], call[to]}));
+  };
+  std::set<std::string> passed_on;
+  for (const Value& call : calls)
+    if (call["ran_on"] != call["node_id"]) passed_on.insert(key(call, "node_id", "ran_on"));
+  std::erase_if(calls, [&](const Value& call) {
+    return call["from"].is_string() && passed_on.contains(key(call, "from", "node_id"));
+  });
+  response.set("traces", std::move(calls));
+}
+
 void cluster_traces(ApiContext& api, const Request& request, HttpExchange& exchange) {
   const auto query = parse_query(api, request, exchange);
   if (!query) return;
@@ -122,6 +142,7 @@ void cluster_traces(ApiContext& api, const Request& request, HttpExchange& excha
   page->name = "traces";
   page->method = "read_calls";
   page->order = *order;
+  page->amend = &drop_second_halves;
   page->params = Value{{"sort", query->get("sort")},
                        {"text", query->get("q")},
                        {"method", query->get("method")},
@@ -197,6 +218,7 @@ void add_trace_routes(NodeContext& node) {
        .doc = {.id = "getTrace", .tag = "Observation",
                .summary = "Get the trace of one call across all nodes",
                .response = R"({"type": "object", "required": ["trace_id", "spans"], "properties": {
+                 "unreachable": {"type": "array", "items": {"type": "string"}, "description": "Nodes whose spans are missing"},
                  "trace_id": {"type": "string"}, "spans": {"type": "array",
                  "items": {"$ref": "#/components/schemas/Span"}}}})",
                .errors = {Errc::not_found}}},

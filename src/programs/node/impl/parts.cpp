@@ -261,7 +261,7 @@ void P2PAdminSystem::Parts::make_state() {
   node.emplace(NodeState::Parts{facts, loop, log, live, *services, *health, methods, calls, cells, counters,
                                 *results, *audit, *peers, *leadership, features,
                                 [this] { return folder->first_scan_done(); },
-                                [this] { return leftovers->problems(); }});
+                                [this] { return leftovers->problems(); }, api.token_lifetime});
   node_events.emplace(
       node->events(), facts.node_id, [this](const ClusterMember& member) { return node->row_of(member); },
       clock,

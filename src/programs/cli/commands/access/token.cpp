@@ -18,6 +18,7 @@
 #include "cli/output/changes.hpp"
 #include "cli/output/details.hpp"
 #include "cli/output/dry_run.hpp"
+#include "cli/output/errors.hpp"
 #include "cli/output/formats.hpp"
 #include "cli/output/lists.hpp"
 #include "cli/output/table.hpp"
@@ -50,8 +51,8 @@ Result<Value> revocation(const Invocation& args) {
         Errc::invalid_params, "token revoke: specify exactly one of: a token, a token's id, or --user NAME",
         Value{{"hint",
                "'p2p_admin token ls' shows the ids of join and claim tokens, 'p2p_admin user ls' those of "
-               "API keys, 'p2p_admin user show NAME' those of devices, and 'p2p_admin audit --action "
-               "token.issue' those of access tokens"}});
+               "API keys, 'p2p_admin user show NAME' those of devices, and 'p2p_admin token ls "
+               "--access' those of access tokens"}});
   if (args.has("user")) return Value{{"subject", args.text("user")}};
   const std::string text = args.text("ID");
   const Result<Secret> token = text == "-" ? read_token_file(text) : without_white_space(text);
@@ -60,20 +61,49 @@ Result<Value> revocation(const Invocation& args) {
   return id ? Result<Value>(Value{{"id", *id}}) : fail(id.error());
 }
 
-/// Nodes keep no list of access tokens, so a typing error revokes nothing without being an error. Empty when the name or
-/// id is known to be right.
-std::string doubt_about(const Invocation& args, const Value& revoked) {
-  if (revoked["is_user"] == Value(false))
-    return fmt::format(
-        "there is no user {}; check the name with 'p2p_admin user ls', or ignore this warning if you meant a "
-        "name given to 'token issue --subject'",
-        escape_control(args.text("user")));
-  const std::string id = args.text("ID");
-  if (args.has("user") || id == "-" || id.contains('.') || is_join_token_id(id)) return {};
-  return fmt::format(
-      "nodes keep no list of access tokens, so the id {} could not be verified, and a mistyped id revokes "
-      "nothing; check the id against the output of 'p2p_admin audit --action token.issue'",
-      escape_control(id));
+constexpr Column access_token_columns[] = {
+    {.title = "TOKEN", .member = "id"},
+    {.title = "SUBJECT", .member = "subject"},
+    {.title = "ROLE", .member = "role"},
+    {.title = "SCOPES", .member = "scopes", .hides_if_empty = true},
+    {.title = "EXPIRES", .member = "expires"},
+    {.title = "ISSUED BY", .member = "issued_by", .hides_if_empty = true},
+    {.title = "NODE", .member = "node"}};
+
+std::string access_token_summary(const Value& document) {
+  return quantity(document["tokens"].size(), "token");
+}
+
+constexpr ListLayout access_token_list{"tokens", "token ls", access_token_columns, &access_token_summary};
+
+/// The nodes that have not responded, separated by commas.
+std::string nodes_missing_from(const Value& list) {
+  std::string names;
+  for (std::size_t i = 0; i < list["nodes"].size(); ++i)
+    if (const Value& node = list["nodes"][i]; node["outcome"] != Value("ok"))
+      names += (names.empty() ? "" : ", ") + cell_text(node["node_id"]);
+  return names;
+}
+
+/// A node accepts the revocation of any name or id, since the record of a token may be lost. So a typing error shows only here.
+Result<void> check_something_is_revoked(const Invocation& args, P2PClient& client, const Value& revoked) {
+  const std::string name = args.text(args.has("user") ? "user" : "ID");
+  const bool is_certain = args.has("user") ? revoked["is_user"] != Value(false)
+                                           : name == "-" || name.contains('.') || is_join_token_id(name) ||
+                                                 revoked["device_of"].is_string();
+  if (is_certain) return {};
+  QueryBuilder query("/admin/tokens");
+  query.add(args.has("user") ? "subject" : "id", name).add("all", "1");
+  const Result<Value> known = fetch_list(client, query, access_token_list);
+  if (known && (*known)["tokens"].size() > 0) return {};
+  const std::string missing = known ? nodes_missing_from(*known) : "the nodes";
+  return fail(
+      Errc::not_found,
+      fmt::format("{}: no {} is known{}", escape_control(name),
+                  args.has("user") ? "user or token of this name" : "token with this id",
+                  missing.empty() ? "" : ", but " + missing + " could not be asked"),
+      Value{{"hint", std::string(args.has("dry-run") ? "" : "if there is one, it is refused from now on; ") +
+                         "check the spelling with 'p2p_admin user ls' or 'p2p_admin token ls --access'"}});
 }
 
 /// Converts the time claims from seconds since 1970 to readable times.
@@ -261,7 +291,19 @@ Result<int> issue_join_token(const Invocation& args, CliContext& cli) {
   return 0;
 }
 
-Result<int> list_join_tokens(const Invocation&, CliContext& cli, NodeSession& session) {
+Result<int> list_access_tokens(CliContext& cli, NodeSession& session) {
+  const Result<Value> document =
+      fetch_list(session.client(), QueryBuilder("/admin/tokens"), access_token_list);
+  if (!document) return fail(document.error());
+  print_list(cli, access_token_list, *document);
+  const std::string missing = nodes_missing_from(*document);
+  if (missing.empty()) return 0;
+  cli.terminal.err("not included: the tokens that were issued by " + missing + '\n');
+  return exit_partial;
+}
+
+Result<int> list_tokens(const Invocation& args, CliContext& cli, NodeSession& session) {
+  if (args.has("access")) return list_access_tokens(cli, session);
   const Result<Value> document = fetch_list(session.client(), QueryBuilder("/admin/join-tokens"), token_list);
   if (!document) return fail(document.error());
   print_list(cli, token_list, *document);
@@ -275,8 +317,8 @@ Result<int> preview_revocation(const Invocation& args, CliContext& cli, P2PClien
     if (plan || plan.error().code() != Errc::not_found) return report_dry_run(cli, plan);
   }
   const Result<Value> plan = client.post(dry_run_target("/admin/tokens/revoke"), request);
-  if (const std::string doubt = plan ? doubt_about(args, *plan) : ""; !doubt.empty())
-    cli.terminal.err("warning: " + doubt + '\n');
+  if (auto known = plan ? check_something_is_revoked(args, client, *plan) : Result<void>(); !known)
+    return fail(known.error());
   return report_dry_run(cli, plan);
 }
 
@@ -304,8 +346,7 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
   }
   const Result<Value> revoked = client.post("/admin/tokens/revoke", *request);
   if (!revoked) return fail(revoked.error());
-  if (const std::string doubt = doubt_about(args, *revoked); !doubt.empty())
-    cli.terminal.err("warning: " + doubt + '\n');
+  if (auto known = check_something_is_revoked(args, client, *revoked); !known) return fail(known.error());
   for (std::size_t i = 0; i < (*revoked)["warnings"].size(); ++i)
     cli.terminal.err("warning: " + cell_text((*revoked)["warnings"][i]) + '\n');
   if (const Value& owner = (*revoked)["device_of"]; owner.is_string())
@@ -352,12 +393,14 @@ Command token_command() {
                    "p2p_admin token join --label env=prod --label team=shop",
                    "p2p_admin token join --replace web-1", "p2p_admin token join --coordinator",
                    "p2p_admin token join --dial-out --no-calls --uses 200"}};
-  const Command ls{.name = "ls",
-                   .purpose = "list join tokens (for machines) and claim tokens (for users), without secrets",
-                   .run = &connected<list_join_tokens>,
-                   .option_sets = request_options,
-                   .examples = {"p2p_admin token ls"},
-                   .prints_list = true};
+  const Command ls{
+      .name = "ls",
+      .purpose = "list join tokens (for machines) and claim tokens (for users), without secrets",
+      .run = &connected<list_tokens>,
+      .options = {{.names = "--access", .purpose = "list the access tokens that are valid instead"}},
+      .option_sets = request_options,
+      .examples = {"p2p_admin token ls", "p2p_admin token ls --access"},
+      .prints_list = true};
   const Command revoke{
       .name = "revoke",
       .purpose = "revoke a join, claim or access token, an API key, or a device",

@@ -166,6 +166,7 @@ void report_silent_nodes(const Invocation& args, CliContext& cli, NodeLogs& logs
     const std::string node = cell_text(account["node_id"]), outcome = cell_text(account["outcome"]);
     const bool may_be_missing =
         args.has("allow-empty") && account["error"]["data"]["code"] == Value(errc_name(Errc::node_not_found));
+    if (account["note"].is_string()) cli.terminal.note(node + ": " + cell_text(account["note"]) + '\n');
     if (outcome == "ok" || is_read_directly(account) || may_be_missing) continue;
     if (outcome == "dead") {
       dead += (dead.empty() ? "" : ", ") + node;
