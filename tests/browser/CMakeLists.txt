@@ -1,6 +1,6 @@
 # The page of a node in a real browser, and whether its bundle is that of the sources.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
-foreach(name dashboard jobs job_pages notifications problems programs application bundle sso sso_firefox)
+foreach(name dashboard faults jobs job_pages notifications problems programs application bundle sso sso_firefox)
   add_test(NAME browser.${name} COMMAND ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(browser.${name} PROPERTIES LABELS api TIMEOUT 900
     ENVIRONMENT "P2P_ADMIN=${CMAKE_BINARY_DIR}/p2p_admin"

@@ -77,6 +77,6 @@ test('variables are added, edited and removed, and a secret is never shown', asy
 
   await button(row(table, 'PASSWORD'), 'Remove').click();
   await confirm('Remove', 'PASSWORD');
-  assert.deepEqual((await stored()).map((entry) => [entry.value, entry.for]), [['<b>db-2</b>', ['greeter', 'shop']]]);
+  assert.deepEqual((await stored()).map((entry) => [entry.value, entry.for]), [['<b>db-2</b>', ['greeter']]]);
   await close(page);
 });

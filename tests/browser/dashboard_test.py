@@ -60,7 +60,7 @@ class Dashboard(BrowserCase):
         self.folders.put("greeter", {"main.py": SERVICE})
         coordinator, worker = self.two_nodes_with("greeter/greet")
         coordinator.post("/vars", {"set": [{"name": "HOST", "value": "db-1", "secret": False}], "nodes": ["*"],
-                                   "for": ["greeter", "shop"]})
+                                   "for": ["greeter"]})
         for times in [9] * 5 + [1] * 15:
             worker.rpc("greeter/greet", {"name": "you", "times": times})
         until(lambda: any(coordinator.get("/cluster/activity?service=greeter").json["series"]["p95_ms"]), "the history", 60)

@@ -7,6 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { closeAfterErrors } from './faults_kit.mjs';
 import { base, button, close, faultsOf, open, row, testLooks } from './page.mjs';
 
 const { P2P_ADMIN: program, P2P_FOLDER: folder } = process.env;
@@ -45,9 +46,9 @@ test('a job continues without the page, which reattaches to it, and is cancelled
   await page.locator('.line', { hasText: 'web-1 | begun' }).waitFor();
   await page.reload();
   await page.locator('.line', { hasText: 'web-2 | begun' }).waitFor();
-  await button(page, 'Cancel').click();
+  await button(page, 'Cancel the job').click();
   await dialog(page).getByText('2 nodes: web-1, web-2').waitFor();
-  await button(dialog(page), 'Cancel').first().click();
+  await button(dialog(page), 'Cancel the job').click();
   await page.getByRole('heading', { name: 'cancelled' }).waitFor();
   await page.getByRole('link', { name: 'All jobs' }).click();
   await row(page, 'sleep 600').getByText('cancelled').first().waitFor();
@@ -105,13 +106,14 @@ test('a unit is restarted in batches, and says why it does not run', async () =>
 test('ranges select nodes, and an exclusion that matches nothing is refused', async () => {
   const page = await open('units/nginx.service');
   await page.getByLabel('Nodes').first().fill('WEB-[1,2] !wbe-2');
+  await page.getByRole('alert').getByText('wbe-2').waitFor();
+  assert.equal(await button(page, 'Reload').isDisabled(), true);
+  await page.getByLabel('Nodes').first().fill('WEB-[1,2]');
   await page.getByText('2 nodes: web-1, web-2').waitFor();
-  await page.getByText('These exclusions match no node: !wbe-2').waitFor();
-  assert.equal(await button(page, 'Reload').isDisabled(), true);
   await page.getByLabel('Nodes').first().fill('!web-[1-25]');
-  await page.getByText('Invalid or ambiguous range').waitFor();
+  await page.getByRole('alert').getByText('ambiguous').waitFor();
   assert.equal(await button(page, 'Reload').isDisabled(), true);
-  await close(page);
+  await closeAfterErrors(page);
 });
 
 /** The command line uploads the folder; the page shows the rest. */

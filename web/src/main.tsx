@@ -37,6 +37,7 @@ import { Settings, theme } from './pages/settings.tsx';
 import { TracePage, Traces } from './pages/traces.tsx';
 import { UnitPage } from './pages/unit.tsx';
 import { Units } from './pages/units.tsx';
+import { ignoreDoubleClicks } from './parts/action.ts';
 import { ClusterTitle } from './parts/cluster_title.tsx';
 import { Dialog, Question } from './parts/dialog.tsx';
 import { Icon } from './parts/icon.tsx';
@@ -256,6 +257,7 @@ effect(() => {
   const place = isCallback || session.value === null ? t('logIn') : pageTitle(section && t(section));
   document.title = [clusterTitle.value, place, 'P2P Admin'].filter(Boolean).join(' · '); // a narrow tab shows only the beginning
 });
+ignoreDoubleClicks();
 if (!isCallback) {
   start();
   begin();

@@ -2,7 +2,7 @@
 // gets a cookie that scripts cannot read.
 import { batch, computed, effect, signal } from '@preact/signals';
 
-import { ApiError, get, post, send, whenUnauthenticated, type Schemas } from '../api/api.ts';
+import { ApiError, get, post, type Schemas, send, unlessSilent, whenUnauthenticated } from '../api/api.ts';
 import { claim, deleteKey, isInvitation, type LoginKey, openSession, savedKey } from './login_key.ts';
 import { store, stored } from '../base/texts.ts';
 
@@ -55,10 +55,9 @@ async function findSession(): Promise<Session | null> {
     loginError.value = error;
     throw error;
   };
-  // A token keeps the role with which it was issued, so a page that has just been loaded prefers a new one.
-  if (key && how === 'key' && session.peek() === undefined) return logInWithKey(key).catch((error: unknown) => get<Session>('/auth/session').catch(() => explain(error)));
   try {
-    if (how) return await get<Session>('/auth/session');
+    const known = how ? await get<Session>('/auth/session') : null;
+    if (known) return known.outdated && key && how === 'key' ? await logInWithKey(key).catch(() => known) : known;
   } catch (error) {
     if (how === 'yes' || !isOut(error)) throw error;
   }
@@ -100,10 +99,11 @@ export async function logIn(text: string): Promise<void> {
   store(remembered, 'yes');
 }
 
+/** If the node does not end the session, this fails, and the user stays logged in. */
 export async function logOut(): Promise<void> {
+  await unlessSilent((signal) => send('DELETE', '/auth/session', undefined, { signal }));
   if (await savedKey()) await deleteKey();
   hasKey.value = false;
-  await send('DELETE', '/auth/session');
   forgetSession();
   loginError.value = session.value = null;
 }

@@ -41,7 +41,13 @@ async function problemOf(response: Response): Promise<Problem> {
   return problem?.title ? problem : { title: body?.error?.message ?? response.statusText, status: response.status };
 }
 
-const noResponse = (cause: unknown) => new ApiError({ title: 'The node is not responding', status: 0, detail: String(cause) });
+/** The browser's own words for this, such as "Failed to fetch", tell a user nothing. */
+export const noResponse = (detail = 'The connection to the node has failed or was cut.'): ApiError => new ApiError({ title: 'The node is not responding', status: 0, detail });
+
+/** For the error with which the reading of a body ends. */
+export function explainCut(error: unknown): never {
+  throw error instanceof TypeError ? noResponse() : error;
+}
 
 const longestSilence = 32_000; // a node sends a keep-alive on a stream every 15 s
 
@@ -75,7 +81,7 @@ export async function send(verb: string, path: string, body?: unknown, options: 
     response = await fetch(path, { method: verb, headers, body: content, signal: options.signal ?? null });
   } catch (error) {
     if (options.signal?.aborted) throw error;
-    throw noResponse(error);
+    throw noResponse();
   }
   const isLogin = /^\/auth\/(session|claim|sso)/.test(path);
   if (response.ok && isLogin && verb === 'POST') logins++;
@@ -89,13 +95,13 @@ export async function send(verb: string, path: string, body?: unknown, options: 
 }
 
 export async function get<T>(path: string, options?: Options): Promise<T> {
-  return (await send('GET', path, undefined, options)).json() as Promise<T>;
+  return (await send('GET', path, undefined, options)).json().catch(explainCut);
 }
 export async function getExact<T>(path: string, options?: Options): Promise<T> {
-  return parseExact(await (await send('GET', path, undefined, options)).text()) as T;
+  return parseExact(await (await send('GET', path, undefined, options)).text().catch(explainCut)) as T;
 }
 export async function post<T>(path: string, body: unknown = {}, options?: Options): Promise<T> {
-  return (await send('POST', path, body, options)).json() as Promise<T>;
+  return (await send('POST', path, body, options)).json().catch(explainCut);
 }
 
 /** A list with the rows of all its pages in `member`. */
@@ -122,7 +128,7 @@ export async function* lines(response: Response, exact = false, heard = () => {}
   let rest = '';
   try {
     for (;;) {
-      const { done, value } = await reader.read();
+      const { done, value } = await reader.read().catch(explainCut);
       heard();
       const whole = (rest + (value ?? '')).split('\n');
       rest = done ? '' : (whole.pop() ?? '');

@@ -1,4 +1,12 @@
-// What the codes of errors mean, in Russian. The node writes English, which stays as it is; this stands beside it.
+// The node's errors, for the reader of a page.
+
+/** Whether it names an option of the command line without giving the command. A form has no such option. */
+export const namesFlag = (text: string): boolean => /(^|\s)--[a-z]/.test(text) && !/`|p2p_admin /.test(text);
+
+/** The node writes "what has failed; what to do". Advice that applies only to the command line is left out. */
+export const withoutFlagAdvice = (text: string): string => text.split('; ').filter((clause, at) => at === 0 || clause.includes('\n') || !namesFlag(clause)).join('; ');
+
+/** What the codes mean, in Russian. The node writes English, which stays as it is; this stands beside it. */
 export const russianErrors: Record<string, string> = {
   parse_error: 'Тело запроса — не JSON.',
   invalid_request: 'В запросе чего-то не хватает, или оно названо неверно.',

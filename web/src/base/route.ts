@@ -3,13 +3,38 @@
 import { computed, signal } from '@preact/signals';
 
 const hash = signal(location.hash);
+const placeOf = (address: string) => address.split('?')[0];
+
+/** While it is set, the page stays, and this gets the function that leaves it. */
+let onLeaving: ((leave: () => void) => void) | null = null;
+
 addEventListener('hashchange', () => {
-  hash.value = location.hash;
+  const wanted = location.hash;
+  if (!onLeaving || placeOf(wanted) === placeOf(hash.peek())) {
+    hash.value = wanted;
+    return;
+  }
+  history.pushState(null, '', hash.peek());
+  onLeaving(() => {
+    onLeaving = null;
+    location.hash = wanted;
+  });
 });
+
+/** Returns the function that lets the user leave freely again. */
+export function askBeforeLeaving(question: (leave: () => void) => void): () => void {
+  onLeaving = question;
+  return () => {
+    onLeaving = null;
+  };
+}
+
+/** Unlike decodeURIComponent, it leaves a stray % as it is. */
+const decoded = (part: string) => new URLSearchParams(`part=${part.replace(/[+&]/g, encodeURIComponent)}`).get('part')!;
 
 export const route = computed(() => {
   const [path = '', query = ''] = hash.value.replace(/^#\/?/, '').split('?');
-  return { parts: path.split('/').filter(Boolean).map(decodeURIComponent), parameters: new URLSearchParams(query) };
+  return { parts: path.split('/').filter(Boolean).map(decoded), parameters: new URLSearchParams(query) };
 });
 
 export function link(parts: string[], parameters: Record<string, string> = {}): string {

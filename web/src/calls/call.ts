@@ -1,11 +1,12 @@
 // Calls of methods, and the same call as text for the command line and for programs.
-import { ApiError, type Json, lines, path, type Problem, send } from '../api/api.ts';
+import { ApiError, type Json, lines, noResponse, path, type Problem, send } from '../api/api.ts';
 import { jsonText } from '../api/exact_json.ts';
 import { quoted } from '../parts/copy.tsx';
 
 export type Parameters = { [name: string]: Json };
 
 export interface Outcome {
+  /** Beside a problem: the items that a stream has sent before it. */
   result?: Json;
   problem?: Problem;
   node: string;
@@ -19,6 +20,22 @@ interface Watcher {
   signal?: AbortSignal;
   /** Long integers of the result are bigints. */
   exact?: boolean;
+}
+
+/** Only the last line tells that a stream is complete. */
+async function readResult(response: Response, items: Json[], watcher: Watcher): Promise<Json> {
+  for await (const line of lines(response, watcher.exact)) {
+    const entry = line as Record<string, Json>;
+    if ('item' in entry) {
+      items.push(entry['item']!);
+      watcher.item?.(entry['item']!);
+    } else if ('progress' in entry) {
+      const progress = entry['progress'] as { value: number; text: string };
+      watcher.progress?.(progress.value, progress.text);
+    } else if (entry['error']) throw new ApiError((entry['error'] as unknown as { data: Problem }).data);
+    else return items.length > 0 ? items : (entry['result'] ?? null);
+  }
+  throw noResponse();
 }
 
 /** `target`: a node, a role, or empty for the node's own choice. Items of a stream become the result at the end. */
@@ -43,16 +60,12 @@ export async function callMethod(method: string, params: Parameters, target: str
     ms: 0,
   };
   const items: Json[] = [];
-  for await (const line of lines(response, watcher.exact)) {
-    const entry = line as Record<string, Json>;
-    if ('item' in entry) {
-      items.push(entry['item']!);
-      watcher.item?.(entry['item']!);
-    } else if ('progress' in entry) {
-      const progress = entry['progress'] as { value: number; text: string };
-      watcher.progress?.(progress.value, progress.text);
-    } else if (entry['error']) outcome.problem = (entry['error'] as unknown as { data: Problem }).data;
-    else outcome.result = items.length > 0 ? items : (entry['result'] ?? null);
+  try {
+    outcome.result = await readResult(response, items, watcher);
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    outcome.problem = error.problem;
+    if (items.length > 0) outcome.result = items;
   }
   outcome.ms = performance.now() - started;
   return outcome;

@@ -37,10 +37,14 @@ export function typeText(schema: Schema): string {
   return [kind, range, schema.format ?? ''].filter(Boolean).join(', ');
 }
 
-/** Rows for a table: the value itself, or the first list of objects in it. */
-export function rowsOf(value: Json): Record<string, Json>[] {
-  const isRow = (row: Json) => row !== null && typeof row === 'object' && !Array.isArray(row);
-  if (Array.isArray(value)) return value.length > 0 && value.every(isRow) ? (value as Record<string, Json>[]) : [];
-  if (value === null || typeof value !== 'object') return [];
-  return Object.values(value).map((member) => (Array.isArray(member) ? rowsOf(member) : [])).find((rows) => rows.length > 0) ?? [];
+const isObject = (value: Json | undefined): value is Record<string, Json> => value !== null && typeof value === 'object' && !Array.isArray(value);
+const isRows = (value: Json | undefined): value is Record<string, Json>[] => Array.isArray(value) && value.length > 0 && value.every(isObject);
+
+/** Rows for a table: the value itself, or the first list of objects in it, with that member's name and the other members. */
+export function tableOf(value: Json): { rows: Record<string, Json>[]; name: string; rest: Record<string, Json> } | null {
+  if (isRows(value)) return { rows: value, name: '', rest: {} };
+  const name = isObject(value) ? Object.keys(value).find((key) => isRows(value[key])) : undefined;
+  if (name === undefined) return null;
+  const { [name]: rows, ...rest } = value as Record<string, Json>;
+  return { rows: rows as Record<string, Json>[], name, rest };
 }

@@ -21,7 +21,7 @@ export type OutputLine = Schemas['JobOutput']['output'][number] & { text: string
 /** What a browser keeps of an output. For each node as much, so that equal outputs stay equal. */
 export interface Output {
   lines: OutputLine[];
-  ofNode: Map<string, string[]>;
+  ofNode: Map<string, OutputLine[]>;
   isCut: boolean;
   hasGap: boolean;
   /** Of all lines of each node, also those that are no longer kept here. */
@@ -46,14 +46,14 @@ export function withLines(before: Output, added: OutputLine[]): Output {
     hashes.set(node, rows.reduce(withHashOf, hashes.get(node) ?? 0x811c9dc5));
     const known = ofNode.get(node) ?? [];
     isCut ||= known.length + rows.length > mostOfNode;
-    ofNode.set(node, append(known, rows.map((line) => line.text), mostOfNode));
+    ofNode.set(node, append(known, rows, mostOfNode));
   }
   return { lines: append(before.lines, added, mostLines), ofNode, isCut, hashes, hasGap: before.hasGap || added.some((line) => line.dropped !== undefined) };
 }
 
 /** Nodes with the same output, the most frequent first. */
 export function equalOutputs(output: Output): { nodes: string[]; text: string }[] {
-  const texts = [...output.ofNode].map(([node, rows]) => ({ node, text: rows.join('\n') }));
+  const texts = [...output.ofNode].map(([node, rows]) => ({ node, text: rows.map((line) => line.text).join('\n') }));
   const groups = groupsBy(texts, (one) => `${output.hashes.get(one.node)} ${one.text}`).map(([, same]) => ({ text: same[0]!.text, nodes: same.map((one) => one.node).sort() }));
   return groups.sort((a, b) => b.nodes.length - a.nodes.length);
 }
@@ -68,8 +68,8 @@ const pause = 2000;
 const pathOf = (id: string) => path`/jobs/${id}`;
 
 /** The members of a request that say where a job runs, and at what pace. */
-export function targetMembers({ nodes, batch, maxFailures }: { nodes: string[]; batch: string; maxFailures: string }): object {
-  return { select: { nodes }, ...(batch ? { batch: numberOr(batch) } : {}), ...(maxFailures ? { max_failures: numberOr(maxFailures) } : {}) };
+export function targetMembers({ select, batch, maxFailures }: { select: Schemas['Selector']; batch: string; maxFailures: string }): object {
+  return { select, strict_select: true, ...(batch ? { batch: numberOr(batch) } : {}), ...(maxFailures ? { max_failures: numberOr(maxFailures) } : {}) };
 }
 
 export const planJob = (request: object, route = '/jobs'): Promise<Planned<Plan>> =>
@@ -84,6 +84,9 @@ export async function startJob(request: object, route = '/jobs'): Promise<string
     throw [0, 502, 504].includes(problem.status) ? new ApiError({ ...problem, hint: t('mayRun') }) : error;
   }
 }
+
+/** Starts the job on exactly the machines of its plan, whatever its selectors match by now. */
+export const startAsPlanned = (request: object) => (nodes: string[], answer: object): Promise<string> => startJob({ ...request, ...answer, select: { nodes } });
 
 /** Tells `update` all that has happened, and then what happens, until the job ends. It reconnects when the connection is lost. */
 export async function followJob(id: string, update: (news: News, isLost: boolean) => void, signal: AbortSignal): Promise<void> {

@@ -1,5 +1,5 @@
-// Selects machines by labels and by conditions on facts, as --label and --where do. Both are in the address, and the node
-// evaluates them, since only it knows how versions compare.
+// Selects machines by labels and by conditions on facts, as --label and --where do. Both are in the address. The node evaluates
+// them, and any names and roles, so that a page selects what the command line does.
 import { query } from '../api/api.ts';
 import type { Lacking } from './facts.ts';
 import { nodes } from '../cluster/live.ts';
@@ -10,7 +10,7 @@ import { parameter } from '../base/route.ts';
 export interface Selection {
   label: string[];
   where: string[];
-  /** null: there are no labels or conditions. Empty until the node has responded. */
+  /** null: there are no selectors. Empty until the node has responded. */
   ids: Set<string> | null;
   isPending: boolean;
   lacking: Lacking[];
@@ -34,10 +34,10 @@ export const selectorMembers = (nodes: string[], labels: string[]): { nodes?: st
 export const optionsOf = (name: string, words: string[]): string[] => words.map((word) => `--${name} ${quoted(word)}`);
 export const selectionOptions = ({ label, where }: Selection): string[] => [...optionsOf('label', label), ...optionsOf('where', where)];
 
-export function useSelection(): Selection {
+export function useSelection(more: { node?: string[]; role?: string[] } = {}): Selection {
   const label = termsOf(parameter('label'));
   const where = termsOf(parameter('where'));
-  const wanted = query({ label, where });
+  const wanted = query({ ...more, label, where });
   const asked = useSettled(wanted);
   type Response = { nodes: { node_id: string }[]; lacking?: Lacking[]; stale_facts?: string[]; where_warnings?: string[] };
   const { data, error } = useList<Response>(wanted && asked === wanted ? `/cluster/nodes?fields=node_id&${asked}` : null, 'nodes', nodes.value);

@@ -1,14 +1,17 @@
 // Calls one method on many nodes, and shows who answered what.
-import { useRef, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 
-import { isRefusal, type Schemas } from '../api/api.ts';
+import { isRefusal, path, type Schemas, send } from '../api/api.ts';
 import { ApiError } from '../api/api.ts';
-import { broadcast, grouped, type Row } from '../calls/broadcast.ts';
+import { broadcast, checkSelectors, followBroadcast, grouped, type Order, type Row } from '../calls/broadcast.ts';
 import { commandWords, type Parameters } from '../calls/call.ts';
 import { jsonText } from '../api/exact_json.ts';
 import { nodes } from '../cluster/live.ts';
 import type { Method } from '../api/model.ts';
+import { useAction } from '../parts/action.ts';
 import { CommandLine } from '../parts/copy.tsx';
+import { ask } from '../parts/dialog.tsx';
+import { useDraft } from '../parts/draft.ts';
 import { Fields, givenParameters, SecretSwitch, shownParameters } from '../parts/form.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { useDocument, useExactDocument } from '../parts/loaded.ts';
@@ -30,6 +33,7 @@ const t = texts({
     complete: 'The broadcast is complete: {n} of {total} succeeded.', incomplete: 'The broadcast is incomplete: {n} of {total} succeeded.', away: 'Roaming machines that are away:',
     node: 'Node', state: 'State', time: 'Duration', answer: 'Result', retry: { one: 'Retry the failed node', other: 'Retry the {n} failed nodes' }, answers: 'Results',
     same: { one: '{n} node: {names}', other: '{n} nodes with the same result: {names}' }, role: 'Broadcasts require the operator role, and this method requires the {role} role.', rows: 'Results by node',
+    effect: '{method} will run on each of these nodes. It requires the admin role, and may change them.', continues: 'The node continues the broadcast if you leave this page.', call: 'Call {id}',
   },
   ru: {
     title: 'Рассылка', method: 'Метод', run: { one: 'Вызвать на {n} узле', other: 'Вызвать на {n} узлах' }, stop: 'Отменить', node: 'Узел', state: 'Состояние', time: 'Время', answer: 'Ответ',
@@ -37,6 +41,8 @@ const t = texts({
     retry: { one: 'Повторить на {n} узле со сбоем', other: 'Повторить на {n} узлах со сбоем' }, answers: 'Ответы',
     same: { one: '{n} узел: {names}', few: '{n} узла с одним ответом: {names}', many: '{n} узлов с одним ответом: {names}', other: '{n} узла с одним ответом: {names}' },
     role: 'Вызовы на многих узлах требуют роли operator, а этот метод — роли {role}.', rows: 'Узлы и их ответы',
+    effect: '{method} выполнится на каждом из этих узлов. Метод требует роли admin и может их изменить.', continues: 'Узел продолжит рассылку, даже если вы уйдёте с этой страницы.',
+    call: 'Вызов {id}',
   },
 });
 
@@ -53,7 +59,7 @@ export function Broadcast() {
       {list.error !== null && <ProblemBox error={list.error} />}
       <div class="field">
         <label for="method">{t('method')}</label>
-        <select id="method" value={name} onChange={(event) => setParameters({ method: event.currentTarget.value, params: '' })}>
+        <select id="method" value={name} onChange={(event) => setParameters({ method: event.currentTarget.value, params: '', id: '' })}>
           {methods.map((method) => <option key={method.method}>{method.method}</option>)}
         </select>
       </div>
@@ -62,56 +68,81 @@ export function Broadcast() {
   );
 }
 
-function Sender({ method }: { method: Method }) {
-  const [params, setParams] = useState(() => givenParameters(method.params_schema));
+/** The results of one broadcast and its retries. The address has its id, so that they return after a reload. */
+function useResults() {
   const [rows, setRows] = useState<Row[]>([]);
   const [away, setAway] = useState<string[]>([]);
-  const [error, setError] = useState<unknown>(null);
-  const running = useRef<AbortController | null>(null);
-  const [busy, setBusy] = useState(false);
+  const action = useAction();
+  const [page] = useState(() => new AbortController());
+  const update = (row: Row) => setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
+  const read = (work: () => Promise<string[]>) => action.run(async () => {
+    let unanswered = 'unknown'; // the call may have run
+    setAway([]);
+    try {
+      setAway(await work());
+    } catch (problem) {
+      if (isRefusal(problem) && !parameter('id')) unanswered = 'skipped';
+      throw problem;
+    } finally {
+      setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: unanswered } : row)));
+    }
+  });
+  const start = (order: Order, isRetry: boolean) => read(() => {
+    if (!isRetry) setRows([]);
+    setParameters({ id: '' });
+    return broadcast({ ...order, onDetached: (id) => setParameters({ id }) }, update, page.signal);
+  });
+  useEffect(() => {
+    if (parameter('id')) void read(() => followBroadcast(parameter('id'), update, page.signal));
+    return () => page.abort();
+  }, []);
+  return { rows, away, start, isRunning: action.isBusy, error: action.error };
+}
+
+function Sender({ method }: { method: Method }) {
+  const [{ params }, change] = useDraft(`broadcast/${method.method}`, { params: givenParameters(method.params_schema) });
+  const { rows, away, start, isRunning, error } = useResults();
+  /** A retry repeats this, whatever the form holds by now. */
+  const [sent, setSent] = useState<{ order: Order; command: string } | null>(null);
+  const action = useAction();
   const offering = fleetOf(nodes.value).filter((node) => method.nodes.includes(node.node_id) || node.status !== 'alive');
   const machines = allowedMachines(method.role === 'admin' ? 'admin' : 'operator', `call:${method.method}`);
   const targets = useTargets(offering, machines);
   const { nodes: chosen, batch, maxFailures } = targets;
-  const allowed = machines?.size !== 0;
-
-  const run = async (to: string[], isRetry = false) => {
-    running.current = new AbortController();
-    setBusy(true);
-    setError(null);
-    setAway([]);
-    setRows((before) => (isRetry ? before.filter((row) => !to.includes(row.node)) : []));
-    const update = (row: Row) => setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
-    let unanswered = 'unknown'; // the call may have run
-    try {
-      setAway(await broadcast({ method: method.method, params, nodes: to, batch, maxFailures, exact: true, skipOff: true }, update, running.current.signal));
-    } catch (problem) {
-      if (isRefusal(problem)) unanswered = 'skipped';
-      if (!running.current.signal.aborted) setError(problem);
-    }
-    setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: unanswered } : row)));
-    setBusy(false);
+  const name = method.method.replace('/', '.');
+  const command = ['p2p_admin broadcast', name, ...commandWords(shownParameters(params, method.params_schema)), '--include-self', targets.options].filter(Boolean).join(' ');
+  const propose = async () => {
+    if (isRunning || !targets.isReady) return;
+    const order = { method: method.method, params, nodes: chosen, batch, maxFailures, exact: true, skipOff: true };
+    if (targets.isNamed) await checkSelectors(order, targets.select);
+    const run = async () => {
+      setSent({ order, command });
+      void start(order, false);
+    };
+    if (method.role !== 'admin') return run();
+    ask({ title: t('run', { n: chosen.length }), effect: t('effect', { method: name }), nodes: chosen, command, run });
   };
+  const id = parameter('id');
   const failed = rows.filter((row) => !['ok', 'calling', 'unknown'].includes(row.outcome)).map((row) => row.node);
-  const command = ['p2p_admin broadcast', method.method.replace('/', '.'), ...commandWords(shownParameters(params, method.params_schema)), '--include-self', targets.options].filter(Boolean).join(' ');
   return (
     <>
       <p><Sentence text={method.description} /></p>
-      {!allowed && <p class="note warn">{t('role', { role: method.role })}</p>}
-      <form class="call" onSubmit={(event) => { event.preventDefault(); run(chosen); }}>
-        {method.params_schema && <Fields schema={method.params_schema} value={params} change={(value) => setParams((value ?? {}) as Parameters)} pointer="" errors={rows.find((row) => row.problem?.errors)?.problem?.errors ?? []} />}
+      {machines?.size === 0 && <p class="note warn">{t('role', { role: method.role })}</p>}
+      <form class="call" onSubmit={action.submit(propose)}>
+        {method.params_schema && <Fields schema={method.params_schema} value={params} change={(value) => change({ params: (value ?? {}) as Parameters })} pointer="" errors={rows.find((row) => row.problem?.errors)?.problem?.errors ?? []} />}
         <SecretSwitch params={params} schema={method.params_schema} />
         <TargetPicker targets={targets} most={64} />
         <div class="row">
-          <button class="primary" disabled={busy || !targets.isReady}>{t('run', { n: chosen.length })}</button>
-          {busy && <button type="button" onClick={() => running.current?.abort()}>{t('stop')}</button>}
-          {!busy && failed.length > 0 && <button type="button" onClick={(event) => event.currentTarget.form!.reportValidity() && run(failed, true)}>{t('retry', { n: failed.length })}</button>}
+          <button class="primary" disabled={isRunning || !targets.isReady}>{t('run', { n: chosen.length })}</button>
+          {isRunning && id && <button type="button" onClick={() => action.run(() => send('DELETE', path`/admin/broadcast/${id}`))}>{t('stop')}</button>}
+          {!isRunning && sent && failed.length > 0 && <button type="button" onClick={() => start({ ...sent.order, nodes: failed }, true)}>{t('retry', { n: failed.length })}</button>}
+          {isRunning && id && <small>{t('continues')}</small>}
         </div>
         <CommandLine command={command} />
       </form>
-      {error !== null && <ProblemBox error={error} />}
-      {rows.length > 0 && !busy && <Verdict rows={rows} away={away} />}
-      {rows.length > 0 && <Answers rows={rows} name={method.method.replace('/', '.')} />}
+      {(action.error ?? error) !== null && <ProblemBox error={action.error ?? error} />}
+      {rows.length > 0 && !isRunning && <Verdict rows={rows} away={away} />}
+      {rows.length > 0 && <Answers rows={rows} name={name} call={sent?.command ?? t('call', { id })} />}
     </>
   );
 }
@@ -132,7 +163,8 @@ function shortText(row: Row): string {
   return text.length > 200 ? `${text.slice(0, 200)} …` : text;
 }
 
-function Answers({ rows, name }: { rows: Row[]; name: string }) {
+/** `call`: which one these are the results of, since the form may have changed. */
+function Answers({ rows, name, call }: { rows: Row[]; name: string; call: string }) {
   const columns: Column<Row>[] = [
     { id: 'node', title: t('node'), value: (row) => row.node },
     { id: 'state', title: t('state'), value: (row) => row.outcome, cell: (row) => <Status of={row.outcome} /> },
@@ -150,6 +182,7 @@ function Answers({ rows, name }: { rows: Row[]; name: string }) {
         <button type="button" class="small" onClick={saveJson}>JSON</button>
         <button type="button" class="small" onClick={saveCsv}>CSV</button>
       </div>
+      <p><small><code class="wrap">{call}</code></small></p>
       <Table label={t('rows')} rows={sorted} columns={columns} id={(row) => row.node} />
       {groups.map(({ answer, nodes: same }) => (
         <details key={same[0]} open={groups.length === 1}>

@@ -1,7 +1,7 @@
 // What should run where, what does, and who said so; of one service also its rollout, step by step.
 import { useState } from 'preact/hooks';
 import { path, type Schemas } from '../api/api.ts';
-import { copyCount, type DeployedNode, type Deployment, differing, isRolling, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../services/deployments.ts';
+import { copyCount, type DeployedNode, type Deployment, differing, failedVersion, isRolling, shortHash, statusOf, type Step, stepsOf, unready, wantedOn } from '../services/deployments.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { Back, WarningIcon } from '../parts/icon.tsx';
@@ -10,7 +10,7 @@ import { useDocument, useEvery } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Problems } from '../parts/problem_list.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { Status } from '../parts/status.tsx';
+import { ofWork, Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { repairTitle } from '../problems/repairs.tsx';
 import { planRollback, whyNoRollback } from '../services/rollback.tsx';
@@ -29,6 +29,8 @@ const t = texts({
     other: '{node} runs {has} instead of {wanted}', nothing: 'no version', going: 'Rolling back', copies: 'Copies', onEach: 'one on every matching node',
     unready: 'The copy on {node} is not ready: {why}', replace: 'Unhealthy copies are replaced after', failover: 'Failover time', data: 'Machines with data',
     edited: 'Files were edited on {node}: {files}', canary: '{node} runs the canary version {version}', trial: 'This version is on trial until one copy has passed.',
+    failed: 'The rollout of {version} has failed.', undone: 'The rollout of {version} was undone.', tried: 'Started by {by} on {at}.', current: 'Version {version}',
+    never: 'No version is deployed.',
   },
   ru: {
     title: 'Развёртывания', role: 'Для развёртываний нужна роль operator.', none: 'Пока ничего не развёрнуто. Так папка сервиса попадёт на все узлы:', service: 'Сервис', version: 'Версия', runs: 'Работает', of: '{n} из {total}',
@@ -38,6 +40,8 @@ const t = texts({
     other: '{node}: {has} вместо {wanted}', nothing: 'нет версии', going: 'Возврат к прежней', copies: 'Копии', onEach: 'по одной на каждом подходящем узле',
     unready: 'Копия на {node} не готова: {why}', replace: 'Неисправные копии заменяются через', failover: 'Время переключения', data: 'Машины с данными',
     edited: '{node}: изменены файлы {files}', canary: '{node}: пробная версия {version}', trial: 'Версия на испытании, пока одна копия не пройдёт проверку.',
+    failed: 'Развёртывание версии {version} не удалось.', undone: 'Развёртывание версии {version} отменено.', tried: 'Запустил {by}, {at}.', current: 'Версия {version}',
+    never: 'Ни одна версия не развёрнута.',
   },
 });
 
@@ -82,6 +86,18 @@ export function Differences({ deployment }: { deployment: Deployment }) {
   );
 }
 
+function failureOf(deployment: Deployment): string {
+  const version = failedVersion(deployment);
+  return version ? t(deployment.rollout.status === 'failed' ? 'failed' : 'undone', { version: shortHash(version) }) : '';
+}
+
+/** After a failure, the deployment's user and time are those of the failed rollout. */
+function headlineOf(deployment: Deployment): string {
+  const values = { version: shortHash(deployment.package), by: deployment.by, at: dateAndTime(deployment.at) };
+  if (failedVersion(deployment)) return t(deployment.package ? 'current' : 'never', values);
+  return t(deployment.package ? 'about' : 'removed', values);
+}
+
 function List() {
   const list = useDocument<Schemas['listDeployments']>('/deployments');
   useEvery(list.data?.deployments.some(isRolling) ? intervalOfRollout : interval, list.reload);
@@ -89,7 +105,7 @@ function List() {
     { id: 'service', title: t('service'), value: (one) => one.service, cell: (one) => <a href={link(['deployments', one.service])}>{one.service}</a> },
     { id: 'version', title: t('version'), value: (one) => shortHash(one.package), cell: (one) => <code>{shortHash(one.package)}</code> },
     { id: 'runs', title: t('runs'), value: (one) => copyCount(one).n, cell: (one) => <>{t('of', copyCount(one))} <Differences deployment={one} /></> },
-    { id: 'rollout', title: t('state'), value: statusOf, cell: (one) => <Status of={statusOf(one)} /> },
+    { id: 'rollout', title: t('state'), value: statusOf, cell: (one) => <><Status of={ofWork(statusOf(one))} /><div class="cell-text"><small>{failureOf(one)}</small></div></> },
     { id: 'by', title: t('by'), value: (one) => one.by },
     { id: 'at', title: t('at'), value: (one) => one.at, cell: (one) => dateAndTime(one.at) },
   ];
@@ -110,7 +126,7 @@ export function DeploymentPage({ service }: { service: string }) {
   return (
     <>
       <Back href={link(['deployments'])}>{t('all')}</Back>
-      <h1>{service} {deployment && <Status of={statusOf(deployment)} />}</h1>
+      <h1>{service} {deployment && <Status of={ofWork(statusOf(deployment))} />}</h1>
       <Problems of={{ service }} shown="rollback" />
       {!isAllowed && <p class="note warn">{t('role')}</p>}
       {known.error !== null && <ProblemBox error={known.error} />}
@@ -121,7 +137,6 @@ export function DeploymentPage({ service }: { service: string }) {
 
 function Shown({ deployment, reload }: { deployment: Deployment; reload: () => void }) {
   const { service, rollout, release, by, copies } = deployment;
-  const version = shortHash(deployment.package);
   const at = dateAndTime(deployment.at);
   const select = machinesText(copies?.select ?? deployment.select);
   const mayChange = mayByRoleOrRule('admin', `deploy:${service}`);
@@ -138,7 +153,7 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
   ];
   return (
     <>
-      <p>{deployment.package ? t('about', { version, by, at }) : t('removed', { by, at })} {deployment.package && <>· <a href={link(['services', service])}>{t('page')}</a></>}</p>
+      <p>{headlineOf(deployment)} {deployment.package && <>· <a href={link(['services', service])}>{t('page')}</a></>}</p>
       {deployment.package && (
         <dl class="facts flowing">
           <div><dt>{t('where')}</dt><dd>{select}</dd></div>
@@ -151,7 +166,12 @@ function Shown({ deployment, reload }: { deployment: Deployment; reload: () => v
       )}
       {rollout.stalled && <p class="note bad lines"><Sentence text={rollout.stalled} /></p>}
       {refusal !== null && <ProblemBox error={refusal} />}
-      {rollout.error && <p class="note bad lines"><Sentence text={rollout.error} /></p>}
+      {(rollout.error || failedVersion(deployment)) && (
+        <div class="note bad">
+          {failedVersion(deployment) && <b>{failureOf(deployment)} {t('tried', { by, at })}</b>}
+          {rollout.error && <p class="lines"><Sentence text={rollout.error} /></p>}
+        </div>
+      )}
       {release?.output && release.status !== 'done' && <pre>{release.output}</pre>}
       {(deployment.package !== null || isRolling(deployment)) && (
         <div class="row">
@@ -181,7 +201,7 @@ function Steps({ deployment }: { deployment: Deployment }) {
       <ol class="names steps">
         {stepsOf(deployment).map((step) => (
           <li key={step.number}>
-            <b>{t('step', { n: step.number })}</b> <Status of={step.state} /> {text(step)} <small>{step.nodes.map((node) => node.node_id).join(', ')}</small>
+            <b>{t('step', { n: step.number })}</b> <Status of={ofWork(step.state)} /> {text(step)} <small>{step.nodes.map((node) => node.node_id).join(', ')}</small>
           </li>
         ))}
       </ol>

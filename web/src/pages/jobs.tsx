@@ -4,9 +4,9 @@ import type { Job, JobList } from '../jobs/jobs.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
-import { Missing } from '../parts/missing.tsx';
+import { Incomplete, Missing } from '../parts/incomplete.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
-import { Status } from '../parts/status.tsx';
+import { ofWork, Status } from '../parts/status.tsx';
 import { type Column, Search, Table } from '../parts/table.tsx';
 import { link, parameter, setParameters } from '../base/route.ts';
 import { mayByRoleOrRule } from '../access/rules.ts';
@@ -69,7 +69,7 @@ export function Jobs({ node = '', runbook = '', state = '', kind = '' }: { node?
   };
   const columns: Column<Job>[] = [
     { id: 'job', title: t('job'), value: (job) => job.job_id, cell: (job) => <><a href={link(['jobs', job.job_id])}>{job.job_id}</a>{job.retry_of && <div><small>{t('retryOf', { id: job.retry_of })}</small></div>}</> },
-    { id: 'status', title: t('status'), value: statusOf, cell: (job) => <Status of={statusOf(job)} /> },
+    { id: 'status', title: t('status'), value: statusOf, cell: (job) => <Status of={ofWork(statusOf(job))} /> },
     { id: 'command', title: t('what'), value: (job) => job.title ?? job.command, cell: (job) => <code class="short-text">{job.title ?? job.command}</code> },
     { id: 'ok', title: t('ok'), value: (job) => job.success_count, cell: (job) => <>{t('of', { ok: job.success_count, total: job.total_count })}{job.warning_count ? <div class="warn"><WarningIcon /> {t('warned', { n: job.warning_count })}</div> : null}</> },
     { id: 'by', title: t('by'), value: (job) => job.by },
@@ -82,9 +82,9 @@ export function Jobs({ node = '', runbook = '', state = '', kind = '' }: { node?
       {error !== null && <ProblemBox error={error} />}
       <Missing nodes={data?.nodes} />
       {data && data.total > data.jobs.length && (
-        <p class="mute">
+        <Incomplete>
           {t('newest', { n: data.jobs.length, total: data.total })} {limit !== highestLimit && <button type="button" class="small" onClick={() => setParameters({ limit: highestLimit })}>{t('more')}</button>}
-        </p>
+        </Incomplete>
       )}
       {data && <Table label={t('jobs')} rows={data.jobs} columns={columns} id={(job) => job.job_id} file="jobs" empty={<Empty title={t(state || kind ? 'noMatch' : 'none')} />} />}
     </>

@@ -1,12 +1,13 @@
 // The journal of one machine, or of all that are selected.
 import { query } from '../api/api.ts';
+import { withZone } from '../base/typed_time.ts';
 import { withoutEscapes } from '../terminal/escapes.ts';
 import { wordsOf } from '../machines/globs.ts';
 import { type Entry, mostRows, type Row, useJournal } from '../records/journal.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { useSettled } from '../parts/loaded.ts';
 import { LogView } from '../parts/log_view.tsx';
-import { Missing } from '../parts/missing.tsx';
+import { Incomplete, Missing } from '../parts/incomplete.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { ParameterField, SelectionFields, SelectionNotes } from '../parts/selection.tsx';
 import { link, parameter, setParameters } from '../base/route.ts';
@@ -42,7 +43,7 @@ function Viewer({ node, allowed }: { node: string | undefined; allowed: Set<stri
   const { label, where } = selection;
   const named = node ? [node] : wordsOf(parameter('nodes'));
   const nodes = allowed && named.length === 0 && !selection.ids ? [...allowed] : named;
-  const filter = { unit: wordsOf(parameter('unit')), priority: [parameter('priority')], grep: [parameter('text')], since: [parameter('since').trim()] };
+  const filter = { unit: wordsOf(parameter('unit')), priority: [parameter('priority')], grep: [parameter('text')], since: [withZone(parameter('since'))] };
   const follows = parameter('follow') === '1';
   const settled = useSettled(query({ node: nodes.join(','), label, where, ...filter }));
   const journal = useJournal(selection.error === null ? settled : null, follows);
@@ -65,7 +66,7 @@ function Viewer({ node, allowed }: { node: string | undefined; allowed: Set<stri
         <ParameterField name="since" title={t('since')} example="1h" />
         <button type="button" aria-pressed={follows} onClick={() => setParameters({ follow: follows ? '' : '1' })}>{t('follow')}</button>
         <button type="button" onClick={journal.restart}>{t('refresh')}</button>
-        <button type="button" onClick={() => download('journal.log', 'text/plain', rows.map(asText).join(''))}>{t('save')}</button>
+        <button type="button" onClick={() => download(journal.isCut || journal.cursor ? `journal-last-${rows.length}.log` : 'journal.log', 'text/plain', rows.map(asText).join(''))}>{t('save')}</button>
       </div>
       <SelectionNotes selection={selection} />
       {journal.error !== null && <ProblemBox error={journal.error} />}
@@ -73,7 +74,7 @@ function Viewer({ node, allowed }: { node: string | undefined; allowed: Set<stri
       {state === 'ended' && <p class="note warn" role="alert">{t('ended')}</p>}
       {(rows.length > 0 || (journal.error ?? selection.error) === null) && (
         <LogView label={t('entries')}>
-          {(journal.isCut || (journal.cursor && rows.length >= mostRows)) && <div class="dropped">{t('cut', { n: rows.length })}</div>}
+          {(journal.isCut || (journal.cursor && rows.length >= mostRows)) && <Incomplete>{t('cut', { n: rows.length })}</Incomplete>}
           {journal.cursor && rows.length < mostRows && <button type="button" class="more" disabled={state === 'loading'} onClick={journal.earlier}>{t('earlier')}</button>}
           {rows.length === 0 && <Empty title={t(state === 'loading' ? 'loading' : 'none')} />}
           {rows.map((row) => <Line key={row.id} row={row} showsNode={!node} />)}

@@ -1,10 +1,13 @@
 // The log of all nodes, merged by time, which goes on by itself until one scrolls up.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { chosenBy } from '../machines/globs.ts';
-import { type Entry, useLog } from '../records/follow_log.ts';
+import { wordsOf } from '../machines/globs.ts';
+import { optionsOf } from '../machines/selection.ts';
+import { useAction } from '../parts/action.ts';
+import { useSettled } from '../parts/loaded.ts';
+import { type Entry, useLog, wholeLog } from '../records/follow_log.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
-import { Missing } from '../parts/missing.tsx';
+import { Incomplete, Missing } from '../parts/incomplete.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { link, parameter, setParameters } from '../base/route.ts';
 import { rulesFor } from '../access/rules.ts';
@@ -19,11 +22,13 @@ const t = texts({
     title: 'Logs', own: 'p2p_admin', journal: 'Machine logs', source: 'Source', level: 'Level', nodes: 'Nodes', logger: 'Logger', text: 'Text', role: 'Viewing logs requires the operator role.', none: 'No lines match.', lines: 'Log lines',
     later: { one: '{n} new line', other: '{n} new lines' }, end: 'Follow', save: 'Download', dropped: '{n} lines were dropped here',
     earlier: 'Show earlier lines', trace: 'trace', cut: 'Only the last {n} lines are kept on this page.',
+    reach: 'A node keeps only its latest lines, and none from before its start. Machine logs has older ones.',
   },
   ru: {
     title: 'Логи', own: 'p2p_admin', journal: 'Логи машин', source: 'Источник', level: 'Уровень', nodes: 'Узлы', logger: 'Модуль', text: 'Текст', role: 'Для логов нужна роль operator.', none: 'Нет подходящих строк.', lines: 'Строки лога',
     later: { one: '{n} новая строка', few: '{n} новые строки', many: '{n} новых строк', other: '{n} новой строки' }, end: 'Следить', save: 'Скачать',
     dropped: 'Здесь пропущено строк: {n}', earlier: 'Показать более ранние', trace: 'трассировка', cut: 'На странице остаются только последние строки ({n}).',
+    reach: 'Узел хранит только последние строки и только с момента своего запуска. Более старые есть в логах машины.',
   },
 });
 
@@ -37,13 +42,6 @@ interface Filter {
   logger: string;
   text: string;
 }
-const matches = (line: Entry, filter: Filter): boolean =>
-  line.dropped !== undefined ||
-  (levels.indexOf(line.level.toLowerCase()) >= levels.indexOf(filter.level) &&
-    chosenBy([line], (one) => one.node, filter.nodes).length > 0 &&
-    chosenBy([line], (one) => one.logger, filter.logger).length > 0 &&
-    line.message.toLowerCase().includes(filter.text.toLowerCase()));
-
 export function Logs() {
   const source = parameter('source') || (!may('operator') && rulesFor('logs').length > 0 ? 'journal' : 'own');
   return (
@@ -61,7 +59,9 @@ export function Logs() {
 
 function Viewer() {
   const filter: Filter = { level: parameter('level') || 'info', nodes: parameter('nodes'), logger: parameter('logger'), text: parameter('text') };
-  const log = useLog({ level: 'debug' }, true, { page, mostLines });
+  const search = { level: filter.level, node: wordsOf(useSettled(filter.nodes)), logger: wordsOf(useSettled(filter.logger)), q: useSettled(filter.text) };
+  const log = useLog(search, true, { page, mostLines });
+  const saving = useAction();
   const lines = log.lines ?? [];
   const [following, setFollowing] = useState(true);
   const seen = useRef(0);
@@ -72,7 +72,7 @@ function Viewer() {
     if (!following) return;
     seen.current = log.added;
     view.current?.scrollTo({ top: view.current.scrollHeight });
-  }, [log.lines, following, filter.level, filter.nodes, filter.logger, filter.text]);
+  }, [log.lines, following]);
 
   const later = log.added - seen.current;
   const onScroll = () => {
@@ -82,9 +82,9 @@ function Viewer() {
     else if (scrollTop < top.current) setFollowing(false);
     top.current = scrollTop;
   };
-  const shown = lines.filter((line) => matches(line, filter));
-  const command = ['p2p_admin logs -f', `--level ${filter.level}`, filter.logger && `--logger ${quoted(filter.logger)}`, filter.text && `--grep ${quoted(filter.text)}`].filter(Boolean).join(' ');
+  const command = ['p2p_admin logs -f', `--level ${filter.level}`, ...optionsOf('node', search.node), ...optionsOf('logger', search.logger), filter.text && `--grep ${quoted(filter.text)}`].filter(Boolean).join(' ');
   const asText = (line: Entry) => `${line.timestamp} ${line.level} ${line.node} ${line.logger} ${line.message}`;
+  const save = () => saving.run(async () => download('p2p_admin.log', 'text/plain', (await wholeLog(search)).logs.map(asText).join('\n')));
   return (
     <>
       <div class="row filters">
@@ -99,15 +99,15 @@ function Viewer() {
             {t(name)} <input value={filter[name]} onInput={(event) => setParameters({ [name]: event.currentTarget.value })} />
           </label>
         ))}
-        <button type="button" onClick={() => download('p2p_admin.log', 'text/plain', shown.map(asText).join('\n'))}>{t('save')}</button>
+        <button type="button" disabled={saving.isBusy} onClick={save}>{t('save')}</button>
       </div>
-      {log.error !== null && <ProblemBox error={log.error} />}
+      {(log.error ?? saving.error) !== null && <ProblemBox error={log.error ?? saving.error} />}
       <Missing nodes={log.nodes} />
       <div class="log" ref={view} onScroll={onScroll} tabIndex={0} role="region" aria-label={t('lines')}>
         {log.cursor && <button type="button" class="more" onClick={log.showEarlier}>{t('earlier')}</button>}
-        {log.isCut && <div class="dropped">{t('cut', { n: mostLines })}</div>}
-        {shown.length === 0 && log.lines && <Empty title={t('none')} />}
-        {shown.slice(following ? -2 * page : 0).map((line, at) => <Line key={line.position ? line.node + line.position : `dropped${at}`} line={line} />)}
+        {log.isCut && <Incomplete>{t('cut', { n: mostLines })}</Incomplete>}
+        {log.lines?.length === 0 && <Empty title={t('none')}><p>{t('reach')}</p></Empty>}
+        {lines.slice(following ? -2 * page : 0).map((line, at) => <Line key={line.position ? line.node + line.position : `dropped${at}`} line={line} />)}
       </div>
       {!following && <button type="button" class="primary" onClick={() => setFollowing(true)}>{t('end')}{later > 0 && `: ${t('later', { n: later })}`}</button>}
       <CommandLine command={command} />

@@ -9,7 +9,7 @@ import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue } from '../parts/fact.tsx';
 import { WarningIcon } from '../parts/icon.tsx';
 import { type Loaded, useDocument, useEvery } from '../parts/loaded.ts';
-import { Missing, MissingFacts } from '../parts/missing.tsx';
+import { Missing, MissingFacts } from '../parts/incomplete.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { type Column, Search, Table } from '../parts/table.tsx';

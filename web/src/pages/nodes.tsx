@@ -2,16 +2,17 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { query, type Schemas } from '../api/api.ts';
+import { get, query, type Schemas } from '../api/api.ts';
 import { factTitle } from '../machines/fact_titles.ts';
 import { factsPath, type MachineFacts, plainFact } from '../machines/facts.ts';
 import { nodes, ownAddress, samples } from '../cluster/live.ts';
 import { isOff, type Node, routeOf } from '../api/model.ts';
+import { useAction } from '../parts/action.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { FactValue, Meter } from '../parts/fact.tsx';
 import { LabelForm, Labels, pairsOf } from '../parts/labels.tsx';
 import { useDocument, useEvery, useList, useSettled } from '../parts/loaded.ts';
-import { MissingFacts } from '../parts/missing.tsx';
+import { MissingFacts } from '../parts/incomplete.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { SelectionFields, SelectionNotes } from '../parts/selection.tsx';
 import { Status } from '../parts/status.tsx';
@@ -29,6 +30,7 @@ const t = texts({
     alone: 'This is the only node in the cluster. To add a worker, run:', none: 'No machines match.', asOf: 'Facts as of',
     columns: 'Columns', fact: 'Fact to add as a column', add: 'Add column', remove: 'Remove the column {key}', exact: 'One key, without wildcards', details: 'Cluster details',
     relabel: { one: 'Labels of this machine', other: 'Labels of these {n} machines' },
+    unknown: 'No machine has the fact {key}.',
   },
   ru: {
     nodes: 'Узлы', node: 'Узел', status: 'Состояние', role: 'Роль', address: 'Адрес', cpu: 'ЦП', memory: 'Память', services: 'Сервисы',
@@ -36,6 +38,7 @@ const t = texts({
     alone: 'Пока это единственный узел. Запустите ещё один:', none: 'Нет подходящих машин.', asOf: 'Факты на момент',
     columns: 'Столбцы', fact: 'Факт для нового столбца', add: 'Добавить столбец', remove: 'Убрать столбец {key}', exact: 'Один ключ, без масок', details: 'Данные кластера',
     relabel: 'Метки этих машин ({n})',
+    unknown: 'Ни у одной машины нет факта {key}.',
   },
 });
 
@@ -130,13 +133,15 @@ function ColumnPicker({ keys }: { keys: string[] }) {
   const prefix = useSettled(/^packages\.[\w.+-]{2,}$/.test(text) ? `${text}*` : '');
   const known = useDocument<Schemas['listFactKeys']>(`/cluster/facts/keys?${query({ keys: prefix })}`);
   const choose = (chosen: string[]) => setParameters({ columns: chosen.join(',') || ',' });
-  const add = (event: Event) => {
-    event.preventDefault();
-    choose([...keys, text.trim()]);
+  const { submit, error } = useAction();
+  const add = async () => {
+    const key = text.trim();
+    if ((await get<Schemas['listFactKeys']>(`/cluster/facts/keys?${query({ keys: key })}`)).keys.length === 0) throw new Error(t('unknown', { key }));
+    choose([...keys, key]);
     setText('');
   };
   return (
-    <form class="row" aria-label={t('columns')} onSubmit={add}>
+    <form class="row" aria-label={t('columns')} onSubmit={submit(add)}>
       <input required list="fact-keys" aria-label={t('fact')} title={t('exact')} pattern={exactKey} placeholder="packages.openssl" autocapitalize="off" spellcheck={false} value={text} onInput={(event) => setText(event.currentTarget.value)} />
       <datalist id="fact-keys">{known.data?.keys.map(({ key }) => <option key={key} value={key} label={factTitle(key)} />)}</datalist>
       <button>{t('add')}</button>
@@ -146,6 +151,7 @@ function ColumnPicker({ keys }: { keys: string[] }) {
         ))}
       </span>
       <label><input type="checkbox" checked={parameter('details') === '1'} onChange={(event) => setParameters({ details: event.currentTarget.checked ? '1' : '' })} /> {t('details')}</label>
+      {error instanceof Error && <strong class="bad" role="alert">{error.message}</strong>}
     </form>
   );
 }

@@ -1,8 +1,9 @@
 // The machines about which nobody is notified for a time.
-import { useState } from 'preact/hooks';
-
+import { mayByRoleOrRule } from '../access/rules.ts';
 import { post, type Schemas } from '../api/api.ts';
 import { wordsOf } from '../machines/globs.ts';
+import { useAction } from '../parts/action.ts';
+import { useDraft } from '../parts/draft.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { parameter, setParameters } from '../base/route.ts';
@@ -29,16 +30,11 @@ const hour = 3_600_000;
 const nameOf = ({ nodes, labels }: Mute) => machinesText({ nodes, labels });
 
 export function Mutes({ mutes, changed }: { mutes: Mute[]; changed: Changed }) {
-  const [hours, setHours] = useState(2);
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState<unknown>(null);
+  const [{ hours }, edit] = useDraft('mute', { hours: 2 });
+  const { run, isBusy, error } = useAction();
+  const isLocked = isBusy || !mayByRoleOrRule('admin', 'mute');
   const [nodes, labels] = [wordsOf(parameter('nodes')), wordsOf(parameter('labels'))];
-  const change = async (route: string, body: object) => {
-    setBusy(true);
-    setError(null);
-    await post<Parameters<Changed>[0]>(route, body).then(changed, setError);
-    setBusy(false);
-  };
+  const change = (route: string, body: object) => run(async () => changed(await post(route, body)));
   const submit = (event: Event) => {
     event.preventDefault();
     change('/notify/mute', { ...selectorMembers(nodes, labels), duration_ms: hours * hour });
@@ -48,7 +44,7 @@ export function Mutes({ mutes, changed }: { mutes: Mute[]; changed: Changed }) {
     { id: 'count', title: t('count'), value: (mute) => mute.machines },
     { id: 'until', title: t('until'), value: (mute) => mute.until, cell: (mute) => dateAndTime(mute.until) },
     { id: 'by', title: t('by'), value: (mute) => mute.by },
-    { id: 'end', title: '', value: () => '', cell: (mute) => <button type="button" class="small" disabled={busy} onClick={() => change('/notify/unmute', selectorMembers(mute.nodes, mute.labels))}>{t('unmute')}</button> },
+    { id: 'end', title: '', value: () => '', cell: (mute) => <button type="button" class="small" disabled={isLocked} onClick={() => change('/notify/unmute', selectorMembers(mute.nodes, mute.labels))}>{t('unmute')}</button> },
   ];
   const field = (name: 'nodes' | 'labels', example: string) => (
     <label class="field">{t(name)} <input autocapitalize="none" spellcheck={false} placeholder={example} value={parameter(name)} onInput={(event) => setParameters({ [name]: event.currentTarget.value })} /></label>
@@ -62,11 +58,11 @@ export function Mutes({ mutes, changed }: { mutes: Mute[]; changed: Changed }) {
         {field('labels', 'env=test')}
         <label class="field">
           {t('time')}
-          <select value={hours} onChange={(event) => setHours(Number(event.currentTarget.value))}>
+          <select value={hours} onChange={(event) => edit({ hours: Number(event.currentTarget.value) })}>
             {hourChoices.map((n) => <option key={n} value={n}>{n < 24 ? t('hours', { n }) : t('days', { n: n / 24 })}</option>)}
           </select>
         </label>
-        <button disabled={busy || nodes.length + labels.length === 0}>{t('mute')}</button>
+        <button disabled={isLocked || nodes.length + labels.length === 0}>{t('mute')}</button>
       </form>
       {error !== null && <ProblemBox error={error} />}
     </section>

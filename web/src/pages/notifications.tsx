@@ -1,8 +1,11 @@
 // The receivers of notifications, whether their messages arrive, and the machines that are muted.
 import { useState } from 'preact/hooks';
 
+import { may } from '../access/session.ts';
 import { ApiError, path, post, type Schemas, send } from '../api/api.ts';
 import { nodes } from '../cluster/live.ts';
+import { useAction } from '../parts/action.ts';
+import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
@@ -53,10 +56,15 @@ function Listing() {
   const { data, error, reload, refresh } = useDocument<Schemas['Receivers']>('/notify');
   const [isAdding, setAdding] = useState(false);
   const [lacking, setLacking] = useState<string[]>([]);
+  const [saved, setSaved] = useState(0); // a test says nothing about a receiver that was replaced since
   useEvery(listInterval, refresh);
   const changed: Changed = ({ unreachable = [] }) => {
     setLacking(unreachable);
     reload();
+  };
+  const replaced: Changed = (response) => {
+    setSaved(saved + 1);
+    changed(response);
   };
   const failure = error !== null && <ProblemBox error={error} />;
   if (!data) return <>{failure}</>;
@@ -66,9 +74,9 @@ function Listing() {
       {failure}
       {lacking.length > 0 && <p class="note warn" role="status">{t('lacking', { names: lacking.join(', ') })}</p>}
       {data.limited ? <p class="note">{t('limited')}</p> : receivers.length === 0 && <Empty title={t('none')} />}
-      {receivers.map((to) => <ReceiverCard key={to.name} to={to} changed={changed} reload={reload} />)}
-      {!data.limited && <p><button type="button" class="primary" onClick={() => setAdding(true)}>{t('add')}</button></p>}
-      {isAdding && <ReceiverForm title={t('add')} taken={receivers.map((to) => to.name)} changed={changed} close={() => setAdding(false)} />}
+      {receivers.map((to) => <ReceiverCard key={`${to.name} ${saved}`} to={to} changed={changed} reload={reload} />)}
+      {!data.limited && <p><button type="button" class="primary" disabled={!may('admin')} onClick={() => setAdding(true)}>{t('add')}</button></p>}
+      {isAdding && <ReceiverForm title={t('add')} taken={receivers.map((to) => to.name)} changed={replaced} close={() => setAdding(false)} />}
       <Mutes mutes={data.mutes} changed={changed} />
       <CommandLine command="p2p_admin notify ls" />
     </>
@@ -81,12 +89,13 @@ function eventsOf(to: Receiver): string {
 }
 
 function ReceiverCard({ to, changed, reload }: { to: Receiver; changed: Changed; reload: () => void }) {
-  const [test, setTest] = useState<{ isRunning?: boolean; result?: Tested; error?: unknown }>({});
+  const test = useAction();
+  const [tested, setTested] = useState<Tested | null>(null);
   const route = path`/notify/receivers/${to.name}`;
-  const sendTest = () => {
-    setTest({ isRunning: true });
-    post<Tested>(`${route}/test`).then((result) => setTest({ result }), (error: unknown) => setTest({ error })).then(reload);
-  };
+  const sendTest = () => test.run(async () => {
+    setTested(null);
+    setTested(await post<Tested>(`${route}/test`).finally(reload));
+  });
   const remove = () => ask({
     title: t('remove'),
     effect: t('effect', { name: to.name, n: to.waiting ?? 0 }),
@@ -108,11 +117,11 @@ function ReceiverCard({ to, changed, reload }: { to: Receiver; changed: Changed;
         {to.answer && <div class="wide"><dt>{t('answer')}</dt><dd><code>{to.answer}</code></dd></div>}
       </dl>
       <div class="row">
-        <button type="button" disabled={test.isRunning} onClick={sendTest}>{t(test.isRunning ? 'testing' : 'test')}</button>
-        <button type="button" class="danger" onClick={remove}>{t('remove')}</button>
+        <ActButton needs="admin" disabled={test.isBusy} onClick={sendTest}>{t(test.isBusy ? 'testing' : 'test')}</ActButton>
+        <ActButton needs="admin" danger onClick={remove}>{t('remove')}</ActButton>
       </div>
-      {test.result && <Delivered test={test.result} />}
-      {test.error !== undefined && <ProblemBox error={withTitle(test.error)} />}
+      {tested && <Delivered test={tested} />}
+      {test.error !== null && <ProblemBox error={withTitle(test.error)} />}
     </section>
   );
 }

@@ -1,14 +1,15 @@
 // The updates that wait on each machine, and a job that installs them after showing the node's plan.
-import { useState } from 'preact/hooks';
-
 import type { Schemas } from '../api/api.ts';
 import { factsPath, listOf, type MachineFacts, plainFact } from '../machines/facts.ts';
-import { milliseconds, planJob, startJob, targetMembers } from '../jobs/jobs.ts';
+import { milliseconds, planJob, startAsPlanned, startJob, targetMembers } from '../jobs/jobs.ts';
 import { nodes } from '../cluster/live.ts';
+import { useAction } from '../parts/action.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
+import { useDraft } from '../parts/draft.ts';
 import { FactValue } from '../parts/fact.tsx';
+import { format } from '../parts/formats.ts';
 import { WarningIcon } from '../parts/icon.tsx';
-import { type Answer, confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
+import { confirmPlan, noRestartOptions, openJob, restartOptions, Switch } from '../parts/job_plan.tsx';
 import { useEvery, useList } from '../parts/loaded.ts';
 import { Names } from '../parts/names.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
@@ -84,17 +85,12 @@ function WaitingUpdates({ among }: { among: Set<string> }) {
 }
 
 function PatchForm({ targets }: { targets: Targets }) {
-  const [security, setSecurity] = useState(false);
-  const [reboot, setReboot] = useState(false);
-  const [check, setCheck] = useState('');
-  const [timeout, setTimeLimit] = useState('');
-  const [wait, setWait] = useState('');
-  const [error, setError] = useState<unknown>(null);
-  const restart = useRestartOptions();
+  const [draft, change] = useDraft('patch', { security: false, reboot: false, check: '', timeout: '', wait: '', ...noRestartOptions });
+  const { security, reboot, check, timeout, wait } = draft;
+  const action = useAction();
+  const restart = restartOptions(draft, change);
   const command = ['p2p_admin patch', targets.options, security && '--security', reboot && '--reboot', reboot && restart.options, check && `--check ${quoted(check)}`, timeout && `--timeout ${timeout}`, wait && `--wait-offline ${wait}`].filter(Boolean).join(' ');
-  const propose = (event: Event) => {
-    event.preventDefault();
-    setError(null);
+  const propose = async () => {
     const request = {
       patch: { security, reboot, ...(check ? { check } : {}) },
       ...(reboot ? restart.members : {}),
@@ -102,23 +98,23 @@ function PatchForm({ targets }: { targets: Targets }) {
       ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}),
       ...(wait ? { wait_offline_ms: milliseconds(wait) } : {}),
     };
-    const start = (planned: string[], answer: Answer) => startJob({ ...request, ...answer, select: { nodes: planned } });
     const warnings = reboot ? [t('reboots')] : [];
-    planJob(request).then((planned) => confirmPlan(planned, { title: t('confirm', { n: planned.plan.nodes.length }), effect: t('effect'), danger: true, warnings, command, start })).catch(setError);
+    const planned = await planJob(request);
+    confirmPlan(planned, { title: t('confirm', { n: planned.plan.nodes.length }), effect: t('effect'), danger: true, warnings, command, start: startAsPlanned(request) });
   };
-  const preview = () => startJob({ patch: { security, preview: true }, select: { nodes: targets.nodes } }).then((id) => location.assign(link(['jobs', id])), setError);
+  const preview = () => action.run(async () => openJob(await startJob({ patch: { security, preview: true }, select: targets.select, strict_select: true })));
   return (
-    <form class="call" onSubmit={propose}>
+    <form class="call" onSubmit={action.submit(propose)}>
       <p class="mute">{t('effect')}</p>
       <TargetPicker targets={{ ...targets, maxFailures: targets.maxFailures || '0', off: wait ? [] : targets.off }} most="10%" />
-      <label class="field">{t('check')} <input value={check} placeholder="systemctl is-active nginx" autocapitalize="off" spellcheck={false} onInput={(event) => setCheck(event.currentTarget.value)} /></label>
+      <label class="field">{t('check')} <input value={check} placeholder="systemctl is-active nginx" autocapitalize="off" spellcheck={false} onInput={(event) => change({ check: event.currentTarget.value })} /></label>
       <div class="row">
-        <label>{t('timeout')} <input class="short" value={timeout} placeholder="1h" pattern="\d+[smhd]" onInput={(event) => setTimeLimit(event.currentTarget.value)} /></label>
-        <label>{t('wait')} <input class="short" value={wait} placeholder="0d" pattern="\d+[smhd]" onInput={(event) => setWait(event.currentTarget.value)} /></label>
+        <label>{t('timeout')} <input class="short" value={timeout} placeholder="1h" {...format('duration')} onInput={(event) => change({ timeout: event.currentTarget.value })} /></label>
+        <label>{t('wait')} <input class="short" value={wait} placeholder="0d" {...format('duration')} onInput={(event) => change({ wait: event.currentTarget.value })} /></label>
       </div>
       <div class="row">
-        <Switch title={t('onlySecurity')} isOn={security} change={setSecurity} />
-        <Switch title={t('reboot')} isOn={reboot} change={setReboot} />
+        <Switch title={t('onlySecurity')} isOn={security} change={(isOn) => change({ security: isOn })} />
+        <Switch title={t('reboot')} isOn={reboot} change={(isOn) => change({ reboot: isOn })} />
       </div>
       {reboot && restart.switches}
       <div class="row">
@@ -126,7 +122,7 @@ function PatchForm({ targets }: { targets: Targets }) {
         <button type="button" disabled={!targets.isReady} onClick={preview}>{t('preview')}</button>
       </div>
       <CommandLine command={command} />
-      {error !== null && <ProblemBox error={error} />}
+      {action.error !== null && <ProblemBox error={action.error} />}
     </form>
   );
 }

@@ -1,10 +1,11 @@
 // Reboots machines as a job, after showing the node's plan.
-import { useState } from 'preact/hooks';
-
-import { milliseconds, planJob, startJob, targetMembers } from '../jobs/jobs.ts';
+import { milliseconds, planJob, startAsPlanned, targetMembers } from '../jobs/jobs.ts';
 import { nodes } from '../cluster/live.ts';
+import { useAction } from '../parts/action.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
-import { type Answer, confirmPlan, Switch, useRestartOptions } from '../parts/job_plan.tsx';
+import { useDraft } from '../parts/draft.ts';
+import { format } from '../parts/formats.ts';
+import { confirmPlan, noRestartOptions, restartOptions, Switch } from '../parts/job_plan.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { fleetOf, TargetPicker, useTargets } from '../parts/targets.tsx';
 import { allowedMachines, mayByRoleOrRule } from '../access/rules.ts';
@@ -24,36 +25,33 @@ const t = texts({
 });
 
 export function Reboot() {
-  const [check, setCheck] = useState('');
-  const [timeout, setTimeLimit] = useState('');
-  const [ifNeeded, setIfNeeded] = useState(false);
-  const restart = useRestartOptions();
-  const [error, setError] = useState<unknown>(null);
+  const [draft, change] = useDraft('reboot', { check: '', timeout: '', ifNeeded: false, ...noRestartOptions });
+  const { check, timeout, ifNeeded } = draft;
+  const restart = restartOptions(draft, change);
+  const action = useAction();
   const targets = useTargets(fleetOf(nodes.value), allowedMachines('admin', 'reboot'), true);
   const command = ['p2p_admin reboot', targets.options, ifNeeded && '--if-needed', check && `--check ${quoted(check)}`, timeout && `--timeout ${timeout}`, restart.options].filter(Boolean).join(' ');
-  const propose = (event: Event) => {
-    event.preventDefault();
-    setError(null);
+  const propose = async () => {
     const request = { reboot: { if_needed: ifNeeded, ...(check ? { check } : {}) }, ...restart.members, ...targetMembers(targets), ...(timeout ? { timeout_ms: milliseconds(timeout) } : {}) };
-    const start = (planned: string[], answer: Answer) => startJob({ ...request, ...answer, select: { nodes: planned } });
-    planJob(request).then((planned) => confirmPlan(planned, { title: t('confirm', { n: planned.plan.nodes.length }), effect: t('effect'), danger: true, command, start })).catch(setError);
+    const planned = await planJob(request);
+    confirmPlan(planned, { title: t('confirm', { n: planned.plan.nodes.length }), effect: t('effect'), danger: true, command, start: startAsPlanned(request) });
   };
   return (
     <>
       <h1>{t('title')}</h1>
       {!mayByRoleOrRule('admin', 'reboot') && <p class="note warn">{t('role')}</p>}
-      <form class="call" onSubmit={propose}>
+      <form class="call" onSubmit={action.submit(propose)}>
         <p class="mute">{t('effect')}</p>
         <TargetPicker targets={{ ...targets, maxFailures: targets.maxFailures || '0' }} most={1} />
-        <label class="field">{t('check')} <input value={check} placeholder="systemctl is-active nginx" autocapitalize="off" spellcheck={false} onInput={(event) => setCheck(event.currentTarget.value)} /></label>
+        <label class="field">{t('check')} <input value={check} placeholder="systemctl is-active nginx" autocapitalize="off" spellcheck={false} onInput={(event) => change({ check: event.currentTarget.value })} /></label>
         <div class="row">
-          <label>{t('timeout')} <input class="short" value={timeout} placeholder="10m" pattern="\d+[smhd]" onInput={(event) => setTimeLimit(event.currentTarget.value)} /></label>
-          <Switch title={t('ifNeeded')} isOn={ifNeeded} change={setIfNeeded} />
+          <label>{t('timeout')} <input class="short" value={timeout} placeholder="10m" {...format('duration')} onInput={(event) => change({ timeout: event.currentTarget.value })} /></label>
+          <Switch title={t('ifNeeded')} isOn={ifNeeded} change={(isOn) => change({ ifNeeded: isOn })} />
         </div>
         {restart.switches}
         <div class="row"><button class="primary" disabled={!targets.isReady}>{t('plan')}</button></div>
         <CommandLine command={command} />
-        {error !== null && <ProblemBox error={error} />}
+        {action.error !== null && <ProblemBox error={action.error} />}
       </form>
     </>
   );

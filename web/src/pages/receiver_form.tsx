@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 
 import { post } from '../api/api.ts';
 import { milliseconds } from '../jobs/jobs.ts';
+import { useAction } from '../parts/action.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Switch } from '../parts/job_plan.tsx';
@@ -34,8 +35,7 @@ const blank = { name: '', format: 'json', url: '', runbook: '', gets: 'both', ti
 export function ReceiverForm({ title, taken, changed, close }: { title: string; taken: string[]; changed: Changed; close: () => void }) {
   const [draft, setDraft] = useState(blank);
   const [skips, setSkips] = useState(false);
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState<unknown>(null);
+  const { submit, isBusy, error } = useAction();
   const bound = (field: keyof typeof blank) => ({
     value: draft[field],
     onInput: ({ currentTarget: { value } }: { currentTarget: { value: string } }) => setDraft((before) => ({ ...before, [field]: value })),
@@ -54,20 +54,13 @@ export function ReceiverForm({ title, taken, changed, close }: { title: string; 
     [getsJobs && skips, { skip_watched: true }, '--skip-watched'],
   ];
   const chosen = options.filter(([applies]) => applies);
-  const submit = async (event: Event) => {
-    event.preventDefault();
-    setBusy(true);
-    try {
-      changed(await post('/notify/receivers', Object.assign(isRunbook ? { name } : { name, url: draft.url }, ...chosen.map(([, members]) => members))));
-      close();
-    } catch (problem) {
-      setError(problem);
-    }
-    setBusy(false);
+  const save = async () => {
+    changed(await post('/notify/receivers', Object.assign(isRunbook ? { name } : { name, url: draft.url }, ...chosen.map(([, members]) => members))));
+    close();
   };
   return (
     <Dialog title={title} onClose={close}>
-      <form class="call" onSubmit={submit}>
+      <form class="call" onSubmit={submit(save)}>
         <label class="field">{t('name')} <input required autocapitalize="none" spellcheck={false} placeholder="ops" {...bound('name')} /></label>
         <label class="field">
           {t('format')}
@@ -93,7 +86,7 @@ export function ReceiverForm({ title, taken, changed, close }: { title: string; 
         <CommandLine command={['p2p_admin notify set', quoted(name || 'NAME'), ...chosen.map(([, , flag]) => flag)].join(' ')} />
         {error !== null && <ProblemBox error={error} />}
         <div class="row">
-          <button class={replaces ? 'primary danger' : 'primary'} disabled={busy}>{t(replaces ? 'replace' : 'add')}</button>
+          <button class={replaces ? 'primary danger' : 'primary'} disabled={isBusy}>{t(replaces ? 'replace' : 'add')}</button>
           <button type="button" onClick={close}>{t('cancel')}</button>
         </div>
       </form>

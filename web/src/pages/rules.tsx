@@ -4,8 +4,10 @@ import { useState } from 'preact/hooks';
 import { path, post, type Schemas } from '../api/api.ts';
 import { wordsOf } from '../machines/globs.ts';
 import { milliseconds } from '../jobs/jobs.ts';
+import { useAction } from '../parts/action.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
+import { format } from '../parts/formats.ts';
 import { WarningIcon } from '../parts/icon.tsx';
 import { askWithImpact } from '../parts/impact.ts';
 import { useDocument } from '../parts/loaded.ts';
@@ -90,7 +92,7 @@ export function Rules({ users }: { users: User[] }) {
 
 function RuleForm({ users, changed }: { users: User[]; changed: (change: Change) => void }) {
   const [form, setForm] = useState({ user: '', kind: 'unit', object: '', as: '', ports: '', nodes: '', labels: '', ttl: '' });
-  const [error, setError] = useState<unknown>(null);
+  const { submit, error } = useAction();
   const { user, kind } = form;
   const takesAccount = ['run', 'shell', 'cp'].includes(kind);
   const takesMachines = !clusterKinds.includes(kind);
@@ -114,26 +116,22 @@ function RuleForm({ users, changed }: { users: User[]; changed: (change: Change)
       run: async () => changed(await post<Change>('/admin/rules', rule)),
     });
   };
-  const submit = (event: Event) => {
-    event.preventDefault();
-    setError(null);
-    post<{ rule: Rule }>('/admin/rules', { ...rule, dry_run: true }).then(confirm, setError);
-  };
+  const propose = async () => confirm(await post<{ rule: Rule }>('/admin/rules', { ...rule, dry_run: true }));
   const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (event: { currentTarget: { value: string } }) => setForm({ ...form, [name]: event.currentTarget.value }) });
   const field = (name: keyof typeof form, title: string, example: string, more = {}) => (
     <label class="field">{title}<input placeholder={example} autocapitalize="off" spellcheck={false} {...bound(name)} {...more} /></label>
   );
   return (
     <>
-      <form class="fields many" aria-label={t('add')} onSubmit={submit}>
+      <form class="fields many" aria-label={t('add')} onSubmit={submit(propose)}>
         <label class="field">{t('user')}<select required {...bound('user')}><option value="" />{users.map(({ name }) => <option key={name}>{name}</option>)}</select></label>
         <label class="field">{t('action')}<select {...bound('kind')}>{kinds.map((one) => <option key={one}>{one}</option>)}</select></label>
         {kind in objects && field('object', t(kind as 'unit'), objects[kind]!, { required: true })}
         {takesAccount && field('as', t('account'), 'postgres', { required: true })}
-        {kind === 'forward' && field('ports', t('ports'), '5432', { required: true, pattern: String.raw`\d+([ ,]+\d+)*` })}
+        {kind === 'forward' && field('ports', t('ports'), '5432', { required: true, ...format('ports') })}
         {takesMachines && field('nodes', t('nodes'), 'web-*', { required: !rule.labels })}
         {takesMachines && field('labels', t('labels'), 'team=shop')}
-        {field('ttl', t('ttl'), '30d', { pattern: String.raw`\d+[smhd]` })}
+        {field('ttl', t('ttl'), '30d', format('duration'))}
         <button>{t('add')}</button>
       </form>
       {error !== null && <ProblemBox error={error} />}

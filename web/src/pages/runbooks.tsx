@@ -3,17 +3,19 @@ import { useState } from 'preact/hooks';
 
 import { path, post, query, type Schemas } from '../api/api.ts';
 import { wordsOf } from '../machines/globs.ts';
-import { planJob, startJob } from '../jobs/jobs.ts';
+import { planJob, startAsPlanned } from '../jobs/jobs.ts';
+import { useAction } from '../parts/action.ts';
 import { ActButton } from '../parts/allowed.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
+import { useDraft } from '../parts/draft.ts';
 import { Back } from '../parts/icon.tsx';
-import { type Answer, confirmPlan } from '../parts/job_plan.tsx';
+import { confirmPlan } from '../parts/job_plan.tsx';
 import { useDocument, useEvery, useList } from '../parts/loaded.ts';
 import { Names } from '../parts/names.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Problems } from '../parts/problem_list.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { Status } from '../parts/status.tsx';
+import { ofWork, Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
 import { loadProblems } from '../problems/problems.ts';
 import { link, parameter, setParameters } from '../base/route.ts';
@@ -56,7 +58,7 @@ export function Runbooks() {
     { id: 'about', title: t('about'), value: (book) => book.description ?? '', cell: (book) => <span class="wrap">{book.description}</span> },
     { id: 'schedule', title: t('schedule'), value: ({ schedule }) => schedule && whenOf(schedule), cell: ({ schedule }) => schedule && <span class="wrap">{whenOf(schedule)} <span class="warn">{schedule.warnings?.join(' ')}</span></span> },
     { id: 'next', title: t('next'), value: ({ schedule }) => Date.parse(schedule?.next[0] ?? '') || null, cell: ({ schedule }) => schedule && <>{nextOf(schedule)} <span class="wrap bad"><Sentence text={schedule.problem ?? ''} /></span></> },
-    { id: 'last', title: t('last'), value: ({ schedule }) => schedule?.recent[0]?.result ?? '', cell: ({ schedule }) => schedule?.recent[0] && <><Status of={schedule.recent[0].result} /> <span class="wrap warn"><Sentence text={schedule.recent[0].warning ?? ''} /></span></> },
+    { id: 'last', title: t('last'), value: ({ schedule }) => schedule?.recent[0]?.result ?? '', cell: ({ schedule }) => schedule?.recent[0] && <><Status of={ofWork(schedule.recent[0].result)} /> <span class="wrap warn"><Sentence text={schedule.recent[0].warning ?? ''} /></span></> },
   ];
   const empty = <Empty title={t('none')}><CommandLine command="p2p_admin runbook set uptime -- uptime" /></Empty>;
   return (
@@ -87,8 +89,8 @@ export function RunbookPage({ name }: { name: string }) {
 }
 
 function Starter({ book }: { book: Runbook }) {
-  const [typed, setTyped] = useState(new Map<string, string>());
-  const [error, setError] = useState<unknown>(null);
+  const [{ typed }, change] = useDraft(`runbooks/${book.name}`, { typed: new Map<string, string>() });
+  const action = useAction();
   // A forgotten value stays undefined, and is refused even if its pattern allows an empty one.
   const params = Object.fromEntries(book.params.map((one) => [one.name, typed.get(one.name) ?? one.default ?? undefined]));
   const selectors = Object.entries(book.select ?? {}).map(([key, terms]) => [key === 'status' ? key : key.replace(/s$/, ''), [terms].flat()] as const);
@@ -99,20 +101,18 @@ function Starter({ book }: { book: Runbook }) {
   const words = wordsOf(parameter('nodes'));
   const nodes = words.length === 0 && isLimited ? own : words;
   const command = ['p2p_admin run --runbook', book.name, ...Object.entries(params).map((pair) => quoted(pair.join('='))), ...optionsOf('node', nodes)].join(' ');
-  const propose = (event: Event) => {
-    event.preventDefault();
-    setError(null);
-    const request = (names: string[]) => ({ runbook: book.name, params, ...(names.length > 0 ? { select: { nodes: names } } : {}) });
-    const start = (planned: string[], answer: Answer) => startJob({ ...request(planned), ...answer });
-    planJob(request(nodes)).then((planned) => confirmPlan(planned, { title: t('run', { n: planned.plan.nodes.length }), effect: book.description ?? '', command, start })).catch(setError);
+  const propose = async () => {
+    const request = { runbook: book.name, params, ...(nodes.length > 0 ? { select: { nodes }, strict_select: true } : {}) };
+    const planned = await planJob(request);
+    confirmPlan(planned, { title: t('run', { n: planned.plan.nodes.length }), effect: book.description ?? '', command, start: startAsPlanned(request) });
   };
   return (
-    <form class="call" onSubmit={propose}>
+    <form class="call" onSubmit={action.submit(propose)}>
       {book.description && <p>{book.description}</p>}
       {book.params.map(({ name }) => (
         <label key={name} class="field">
           <span>{name} <small>{t('pattern')}</small></span>
-          <input value={params[name] ?? ''} autocapitalize="off" spellcheck={false} onInput={(event) => setTyped(new Map(typed).set(name, event.currentTarget.value))} />
+          <input value={params[name] ?? ''} autocapitalize="off" spellcheck={false} onInput={(event) => change({ typed: new Map(typed).set(name, event.currentTarget.value) })} />
         </label>
       ))}
       <label class="field">
@@ -123,7 +123,7 @@ function Starter({ book }: { book: Runbook }) {
       {book.accept?.length > 0 && <p class="note warn">{t('accepts')} <Names of={book.accept} /></p>}
       <div class="row"><button class="primary">{t('plan')}</button></div>
       <CommandLine command={command} />
-      {error !== null && <ProblemBox error={error} />}
+      {action.error !== null && <ProblemBox error={action.error} />}
       {book.params.length > 0 && (
         <details>
           <summary>{t('formats')}</summary>
@@ -136,13 +136,14 @@ function Starter({ book }: { book: Runbook }) {
 }
 
 function PauseButton({ name, isPaused, changed }: { name: string; isPaused: boolean; changed: () => void }) {
-  const [error, setError] = useState<unknown>(null);
+  const { run, error } = useAction();
   const [lacking, setLacking] = useState<string[]>([]);
   const verb = isPaused ? 'resume' : 'pause';
-  const toggle = () => {
-    setError(null);
-    post<Schedule>(path`/runbooks/${name}/${verb}`, {}).then((change) => setLacking(change.unreachable)).then(changed).then(loadProblems, setError);
-  };
+  const toggle = () => run(async () => {
+    setLacking((await post<Schedule>(path`/runbooks/${name}/${verb}`, {})).unreachable);
+    changed();
+    await loadProblems();
+  });
   return (
     <>
       {lacking.length > 0 && <p class="note warn">{t('lacking', { nodes: lacking.join(', ') })}</p>}
@@ -167,7 +168,7 @@ function Grants({ book, changed }: { book: Runbook; changed: () => void }) {
 function ScheduleView({ book, schedule, changed }: { book: Runbook; schedule: Schedule; changed: () => void }) {
   const columns: Column<Run>[] = [
     { id: 'due', title: t('due'), value: (run) => Date.parse(run.due), cell: (run) => dateAndTime(run.due) },
-    { id: 'result', title: t('result'), value: (run) => run.result, cell: (run) => <Status of={run.result} /> },
+    { id: 'result', title: t('result'), value: (run) => run.result, cell: (run) => <Status of={ofWork(run.result)} /> },
     { id: 'job', title: t('job'), value: (run) => run.job_id, cell: ({ job_id: id }) => (id && book.job ? <a href={link(['jobs', id])}>{id}</a> : id) },
     { id: 'reason', title: t('reason'), value: (run) => run.reason, cell: (run) => <span class="wrap long"><Sentence text={[run.reason, run.warning].filter(Boolean).join(' ')} /></span> },
   ];

@@ -9,7 +9,7 @@ import { isOff } from '../api/model.ts';
 import { Chart, type Points } from '../parts/chart.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { type Loaded, useDocument, useEvery } from '../parts/loaded.ts';
-import { Missing } from '../parts/missing.tsx';
+import { Missing } from '../parts/incomplete.tsx';
 import { Names } from '../parts/names.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';

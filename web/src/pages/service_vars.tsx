@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 
 import { path, post, send, type Schemas } from '../api/api.ts';
+import { useAction } from '../parts/action.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
 import { useDocument, useEvery } from '../parts/loaded.ts';
@@ -11,7 +12,6 @@ import { type Column, Table } from '../parts/table.tsx';
 import { acceptMember, planWithRisks } from '../api/risks.ts';
 import { selectorMembers } from '../machines/selection.ts';
 import { flagsText } from '../machines/selection_text.ts';
-import { may } from '../access/session.ts';
 import { texts } from '../base/texts.ts';
 import { copiesInterval } from './service_copies.tsx';
 
@@ -21,12 +21,17 @@ const t = texts({
     add: 'Add a variable', edit: 'Edit', remove: 'Remove', save: 'Save', review: 'Review', close: 'Close', undo: 'Undo the change', none: 'No variables are set for this service.',
     effect: 'The change will reach {services} in batches. It will be undone if a copy rejects it or becomes unhealthy.', undoEffect: 'All machines will return to the earlier values.',
     silent: 'No response from {nodes}, so the versions in use there are unknown.', running: 'is being applied', done: 'was applied', incomplete: 'has not reached every machine', undone: 'was undone', change: 'The change of {names} {outcome}.',
+    shared: 'Also for {services}, so change it with `p2p_admin var set`.', keptEffect: '{service} will no longer get this variable. It stays as it is for {services}.',
+    where: 'Enter the nodes or labels of the machines that get this variable. For all machines, enter * as the nodes.',
   },
   ru: {
     vars: 'Переменные', name: 'Имя', value: 'Значение', machines: 'Машины', version: 'Версия', secret: 'Секрет', hidden: '(секрет)', nodes: 'Узлы', labels: 'Метки', actions: 'Действия',
     add: 'Добавить переменную', edit: 'Изменить', remove: 'Удалить', save: 'Сохранить', review: 'Проверить', close: 'Закрыть', undo: 'Отменить изменение', none: 'Для этого сервиса нет переменных.',
     effect: 'Изменение дойдёт до {services} партиями. Оно будет отменено, если копия отклонит его или станет неисправной.', undoEffect: 'Все машины вернутся к прежним значениям.',
     silent: 'Нет ответа от {nodes}, поэтому версии там неизвестны.', running: 'применяется', done: 'применено', incomplete: 'дошло не до всех машин', undone: 'отменено', change: 'Изменение {names} {outcome}.',
+    shared: 'Используется и сервисами {services}, поэтому меняйте её командой `p2p_admin var set`.',
+    keptEffect: '{service} больше не будет получать эту переменную. Для {services} она останется прежней.',
+    where: 'Укажите узлы или метки машин, которые получат переменную. Для всех машин укажите * в поле узлов.',
   },
 });
 
@@ -35,23 +40,26 @@ type Change = Schemas['VariableChange'];
 type Listing = Schemas['Variables'];
 type Wanted = Schemas['VariableRequest'];
 
-/** The services that have the plain value which a new entry would replace. They share the new one. Replacing a secret is a risk instead. */
-async function sharersOf(wanted: Wanted): Promise<string[]> {
-  const entry = may('admin') ? await post<Change>('/vars', { ...wanted, dry_run: true }).then((plan) => plan.vars[0], () => undefined) : undefined;
-  return entry && !entry.secret ? entry.for : [];
+const othersOf = (entry: Entry, service: string) => entry.for.filter((one) => one !== service);
+
+/** The other services of an entry keep it. */
+function removalOf(entry: Entry, service: string): Wanted {
+  const [others, machines] = [othersOf(entry, service), selectorMembers(entry.nodes, entry.labels)];
+  return others.length > 0 ? { keep: [entry.name], for: others, replace_for: true, ...machines } : { remove: [entry.name], for: [service], ...machines };
 }
 
-/** An entry may also be for other services, which keep it. An owner can change only those that are not. */
+/** A new entry is only for this service. The node refuses it if another service has an entry of that name on the same machines. */
 async function review(wanted: Wanted, service: string, onStarted: () => void): Promise<void> {
-  const body = { ...wanted, for: [...new Set([...(wanted.for ?? (await sharersOf(wanted))), service])] };
+  if (!wanted.nodes && !wanted.labels) throw new Error(t('where'));
+  const body = { for: [service], ...wanted };
   const { plan, risks } = await planWithRisks((accept) => post<Change>('/vars', { ...body, ...acceptMember(accept), dry_run: true }));
   const entry = plan.vars[0]!;
   const set = wanted.set?.[0];
-  const words = set ? `set ${quoted(set.secret ? set.name : `${set.name}=${set.value}`)} --for ${body.for.join(',')}` : `rm ${entry.name}`;
+  const words = set ? `set ${quoted(set.secret ? set.name : `${set.name}=${set.value}`)} --for ${service}` : wanted.keep ? `move ${entry.name} --for ${body.for.join(',')} --force` : `rm ${entry.name}`;
   ask({
     title: t(set ? 'save' : 'remove'),
     danger: !set,
-    effect: t('effect', { services: body.for.join(', ') }),
+    effect: t(wanted.keep ? 'keptEffect' : 'effect', { service, services: body.for.join(', ') }),
     risks,
     warnings: plan.warnings ?? [],
     notes: plan.notes ?? [],
@@ -64,16 +72,17 @@ async function review(wanted: Wanted, service: string, onStarted: () => void): P
 export function ServiceVars({ service }: { service: string }) {
   const { data, error, reload, refresh } = useDocument<Listing>(path`/vars?service=${service}`);
   const [edited, setEdited] = useState<Partial<Entry> | null>(null);
-  const [refusal, setRefusal] = useState<unknown>(null);
+  const { run, error: refusal } = useAction();
   useEvery(data?.change?.status === 'running' ? 1000 : copiesInterval, refresh);
-  const submit = (wanted: Wanted) => review(wanted, service, () => {
+  const submit = (wanted: Wanted) => run(() => review(wanted, service, () => {
     setEdited(null);
     reload();
-  }).then(() => setRefusal(null), setRefusal);
+  }));
   const actions = (entry: Entry) => (
     <>
-      <button type="button" onClick={() => setEdited(entry)}>{t('edit')}</button>{' '}
-      <button type="button" class="danger" onClick={() => submit({ remove: [entry.name], for: entry.for, ...selectorMembers(entry.nodes, entry.labels) })}>{t('remove')}</button>
+      <button type="button" disabled={othersOf(entry, service).length > 0} onClick={() => setEdited(entry)}>{t('edit')}</button>{' '}
+      <button type="button" class="danger" onClick={() => submit(removalOf(entry, service))}>{t('remove')}</button>
+      {othersOf(entry, service).length > 0 && <div class="cell-text"><small><Sentence text={t('shared', { services: othersOf(entry, service).join(', ') })} /></small></div>}
     </>
   );
   const columns: Column<Entry>[] = [
@@ -117,7 +126,7 @@ function Editor({ entry, submit, close }: { entry: Partial<Entry>; submit: (want
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const terms = (field: string) => String(form.get(field)).match(/(?:\[[^\]]*\]|[^\s,])+/g) ?? [];
     const value = String(form.get('value')).replace(/^(.*)\n$/, '$1');
-    submit({ set: [{ name: String(form.get('name')).trim(), value, secret }], ...(entry.for ? { for: entry.for } : {}), ...selectorMembers(entry.nodes ?? terms('nodes'), entry.labels ?? terms('labels')) });
+    submit({ set: [{ name: String(form.get('name')).trim(), value, secret }], ...selectorMembers(entry.nodes ?? terms('nodes'), entry.labels ?? terms('labels')) });
   };
   return (
     <form onSubmit={read} autocomplete="off" aria-label={t(exists ? 'edit' : 'add')}>

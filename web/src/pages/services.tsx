@@ -4,7 +4,7 @@ import { shortHash } from '../services/deployments.ts';
 import { allServices, reasonsOf } from '../services/failures.ts';
 import type { Service } from '../api/model.ts';
 import { CommandLine } from '../parts/copy.tsx';
-import { Missing } from '../parts/missing.tsx';
+import { Missing } from '../parts/incomplete.tsx';
 import { Favourites, PastCalls } from '../parts/past_calls.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Sentence } from '../parts/sentence.tsx';

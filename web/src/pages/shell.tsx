@@ -4,10 +4,11 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { AccountField, accountAmong } from '../parts/account.tsx';
 import { CommandLine, quoted } from '../parts/copy.tsx';
+import { ask } from '../parts/dialog.tsx';
 import { ProblemBox } from '../parts/problem.tsx';
 import { Screen } from '../parts/screen.tsx';
 import { Sentence } from '../parts/sentence.tsx';
-import { link, parameter, setParameters } from '../base/route.ts';
+import { askBeforeLeaving, link, parameter, setParameters } from '../base/route.ts';
 import { accountsFor, mayOn } from '../access/rules.ts';
 import { hasEnded, may } from '../access/session.ts';
 import { ShellSession } from '../terminal/shell.ts';
@@ -19,12 +20,14 @@ const t = texts({
     hint: "The shell's output is recorded. Without an account, it runs as the node's user, inside the node's sandbox. Going to another page closes it.",
     connecting: 'Connecting …', open: 'Connected. The output is recorded. Ctrl+F6 moves the focus out of the terminal.', reconnecting: 'The connection was lost. Reconnecting for up to 10 minutes …', closing: 'Closing …', closed: 'The shell was closed.',
     left: 'The node cannot be reached. The shell ends within 10 minutes.', lost: 'The node cannot be reached. Your last keystrokes may not have arrived.', exited: 'The shell exited with status {status}.', failed: 'Not connected.',
+    leave: 'Close the shell and leave', stay: 'Stay', leaving: 'Leaving this page closes the shell, and ends the commands that run in it.',
   },
   ru: {
     role: 'Для терминала нужна роль admin или правило для этой машины.', account: 'Учётная запись', start: 'Открыть терминал', attach: 'Подключиться к открытому', close: 'Закрыть терминал', replay: 'Запись', terminal: 'Терминал',
     hint: 'Вывод записывается. Без учётной записи оболочка работает от имени узла, в его песочнице. Переход на другую страницу закрывает её.',
     connecting: 'Подключение …', open: 'Подключено. Вывод записывается. Ctrl+F6 выводит фокус из терминала.', reconnecting: 'Связь потеряна. Повторное подключение, до 10 минут …', closing: 'Закрытие …', closed: 'Терминал закрыт.',
     left: 'Узел недоступен. Оболочка завершится в течение 10 минут.', lost: 'Узел недоступен. Последние нажатия клавиш могли не дойти.', exited: 'Оболочка завершилась с кодом {status}.', failed: 'Нет подключения.',
+    leave: 'Закрыть оболочку и уйти', stay: 'Остаться', leaving: 'Уход с этой страницы закроет оболочку и завершит команды в ней.',
   },
 });
 
@@ -47,7 +50,11 @@ function Shell({ node }: { node: string }) {
     if (!isActive) return;
     const confirmLeaving = (event: Event) => event.preventDefault(); // Ctrl+W is also a key of the shell
     addEventListener('beforeunload', confirmLeaving);
-    return () => removeEventListener('beforeunload', confirmLeaving);
+    const allowLeaving = askBeforeLeaving((leave) => ask({ title: t('leave'), decline: t('stay'), danger: true, effect: t('leaving'), nodes: [node], command: '', run: async () => leave() }));
+    return () => {
+      removeEventListener('beforeunload', confirmLeaving);
+      allowLeaving();
+    };
   }, [session, session?.id.value, isActive]);
 
   const start = (attach: string) => setStarted({ number: (started?.number ?? 0) + 1, attach });

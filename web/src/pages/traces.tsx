@@ -2,6 +2,7 @@
 import { path, type Schemas } from '../api/api.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { Back } from '../parts/icon.tsx';
+import { Incomplete, Missing, Reasons } from '../parts/incomplete.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
@@ -15,10 +16,12 @@ const t = texts({
   en: {
     title: 'Traces', all: 'All calls', failed: 'Failed', slow: 'Over 100 ms', filter: 'Filter calls', refresh: 'Refresh', when: 'Time', method: 'Method', node: 'Node', caller: 'Caller',
     outcome: 'Outcome', time: 'Duration', none: 'No calls yet', one: 'Trace', back: 'All calls', log: 'View log lines for this trace', span: 'Call timeline', forgotten: 'This trace is no longer available. Each node keeps only its last 1,000 calls.',
+    newest: 'Only the newest {n} calls are listed.', silent: 'it has not responded', lacking: 'No calls from',
   },
   ru: {
     title: 'Трассировка', all: 'Все вызовы', failed: 'Со сбоем', slow: 'Дольше 100 мс', filter: 'Какие вызовы', refresh: 'Обновить', when: 'Время', method: 'Метод', node: 'Узел', caller: 'Кто',
     outcome: 'Итог', time: 'Длительность', none: 'Вызовов пока нет', one: 'Трассировка', back: 'Все вызовы', log: 'Строки лога этой трассировки', span: 'Вызовы по порядку', forgotten: 'Этой трассировки уже нет ни на одном узле: каждый хранит последнюю тысячу вызовов.',
+    newest: 'Показаны только последние вызовы: {n}.', silent: 'узел не ответил', lacking: 'Нет вызовов от',
   },
 });
 
@@ -45,7 +48,9 @@ export function Traces() {
         <button type="button" class="small" onClick={list.reload}>{t('refresh')}</button>
       </div>
       {list.error !== null && <ProblemBox error={list.error} />}
-      {list.data && <Table label={t('title')} rows={list.data.traces} columns={columns} id={(span) => span.span_id ?? `${span.node_id}/${span.position}`} empty={<Empty title={t('none')} />} />}
+      <Missing nodes={list.data?.nodes} />
+      {list.data?.next_cursor && <Incomplete>{t('newest', { n: list.data.traces.length })}</Incomplete>}
+      {list.data && <Table label={t('title')} isPart={list.data.next_cursor !== null} rows={list.data.traces} columns={columns} id={(span) => span.span_id ?? `${span.node_id}/${span.position}`} empty={<Empty title={t('none')} />} />}
       <CommandLine command={`p2p_admin trace${chosen === 'failed' ? ' --errors' : chosen === 'slow' ? ' --slow 100ms' : ''}`} />
     </>
   );
@@ -59,6 +64,7 @@ export function TracePage({ id }: { id: string }) {
       <Back href={link(['traces'])}>{t('back')}</Back>
       <h1>{t('one')} <code>{id}</code></h1>
       {trace.error !== null && <ProblemBox error={trace.error} />}
+      <Reasons lead={t('lacking')} reasons={trace.data?.unreachable?.map((node) => [node, t('silent')]) ?? []} />
       {trace.data && rows.length === 0 && <Empty title={t('forgotten')} />}
       <ol class="waterfall" aria-label={t('span')}>
         {rows.map(({ span, depth, start, length }) => (

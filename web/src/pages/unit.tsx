@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import type { Json } from '../api/api.ts';
 import { broadcast, type Row, rowOf } from '../calls/broadcast.ts';
-import { type JobNode, type Plan, planJob, startJob, targetMembers } from '../jobs/jobs.ts';
+import { type JobNode, type Plan, planJob, startAsPlanned, targetMembers } from '../jobs/jobs.ts';
 import { nodes } from '../cluster/live.ts';
 import { CommandLine, quoted } from '../parts/copy.tsx';
 import { CancelButton, ConnectionNote, useJob } from '../parts/followed_job.tsx';
@@ -106,7 +106,7 @@ export function UnitPage({ name }: { name: string }) {
       effect: t(`${action}Effect`, { unit: name }) + (batch ? t('batches', { batch, failures: maxFailures }) : ''),
       command: ['p2p_admin unit', action, quoted(name), targets.options].filter(Boolean).join(' '),
       danger: isDestructive(action),
-      start: (_, answer) => startJob({ ...request, ...answer }),
+      start: startAsPlanned(request),
       follow: (id) => {
         setRows(rows); // with the results of the job before
         setJobId(id);

@@ -4,7 +4,7 @@ import { useCallback, useEffect, useState } from 'preact/hooks';
 import { broadcast, type Row } from '../calls/broadcast.ts';
 import { nodes } from '../cluster/live.ts';
 import { CommandLine } from '../parts/copy.tsx';
-import { Missing } from '../parts/missing.tsx';
+import { Incomplete, Missing } from '../parts/incomplete.tsx';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
 import { Status } from '../parts/status.tsx';
 import { type Column, Table } from '../parts/table.tsx';
@@ -74,7 +74,7 @@ function List() {
       {error !== null && <ProblemBox error={error} />}
       {!rows && error === null && <p class="mute" role="status">{t('loading')}</p>}
       <Missing nodes={rows?.map((row) => ({ node_id: row.node, outcome: row.outcome, error: { message: row.problem?.detail ?? row.problem?.title ?? row.outcome } }))} />
-      {truncatedLists(answered).map((list) => <p key={list.node} class="note warn">{t('truncated', list)}</p>)}
+      {truncatedLists(answered).map((list) => <Incomplete key={list.node}>{t('truncated', list)}</Incomplete>)}
       {rows && <Table label={t('title')} rows={unitsOf(answered)} columns={columns} id={(unit) => unit.name} file="units" empty={<Empty title={t('none')} />} />}
       <div class="row">
         <button type="button" disabled={!rows && error === null} onClick={() => setTimes(times + 1)}>{t('again')}</button>

@@ -15,6 +15,7 @@ const t = texts({
     device: 'Remove device', deviceEffect: 'The device {name} of {user} will no longer be able to log in. The user’s other devices remain.',
     ends: 'This ends the tokens and running work of:', blocked: 'The user is then blocked, and cannot return through single sign-on until added again.', left: 'These remain, and keep working. Each command ends one of them:',
     unreachable: 'These nodes could not be reached, and will be updated when they return:', slow: 'These nodes have not confirmed the change, and get it as soon as they respond:',
+    invitations: 'These invitations and join tokens end too:', endedTokens: 'These invitations and join tokens have ended too:',
   },
   ru: {
     remove: 'Удалить', removeEffect: 'Все узлы перестанут принимать входы и токены пользователя {name}.', removeGroupEffect: 'Участники {name} потеряют роль и правила этой группы.', removed: '{name}: удалено.',
@@ -22,10 +23,11 @@ const t = texts({
     device: 'Удалить устройство', deviceEffect: 'Устройство {name} пользователя {user} больше не сможет войти. Другие его устройства сохранятся.',
     ends: 'Будут отозваны токены и прервана работа пользователей:', blocked: 'Пользователь будет заблокирован и не сможет воспользоваться единым входом, пока его не добавят снова.', left: 'Это остаётся и продолжает работать. Убрать можно указанной командой:',
     unreachable: 'Эти узлы недоступны и получат изменение, когда вернутся:', slow: 'Эти узлы не подтвердили изменение и получат его, как только ответят:',
+    invitations: 'Эти приглашения и токены присоединения тоже перестанут действовать:', endedTokens: 'Эти приглашения и токены присоединения тоже отозваны:',
   },
 });
 
-type Consequences = Partial<Pick<Schemas['AccessChange'], 'warnings' | 'ended_work' | 'blocked' | 'left_behind' | 'unreachable' | 'slow'>>;
+type Consequences = Partial<Pick<Schemas['AccessChange'], 'warnings' | 'ended_work' | 'ended_tokens' | 'blocked' | 'left_behind' | 'unreachable' | 'slow'>>;
 export type UsersDevice = Schemas['Device'] & { user: string };
 
 export interface Change {
@@ -34,6 +36,8 @@ export interface Change {
   command: string;
   /** Said afterwards. */
   done: string;
+  /** What the node cannot know. It is shown before and afterwards. */
+  warnings?: string[];
   isRemoval: boolean;
   request: [verb: string, target: string, body?: object];
 }
@@ -60,7 +64,7 @@ export function deviceRemoval({ id, name, user }: UsersDevice): Change {
 }
 
 /** Fails if the dry run does, so that nobody confirms a change without knowing its consequences. */
-export async function askToChange({ request: [verb, target, body], title, effect, command, ...change }: Change, done: (outcome: Outcome) => void): Promise<void> {
+export async function askToChange({ request: [verb, target, body], title, effect, command, warnings = [], ...change }: Change, done: (outcome: Outcome) => void): Promise<void> {
   const request = async (to: string): Promise<Consequences> => (await send(verb, to, body)).json();
   const planned = await request(`${target}?dry_run=1`);
   const ended = planned.ended_work ?? [];
@@ -71,9 +75,12 @@ export async function askToChange({ request: [verb, target, body], title, effect
     nodes: [],
     danger: change.isRemoval || ended.length > 0,
     lead: <>{ended.length > 0 && <p>{t('ends')} <Names of={ended} /></p>}{planned.blocked && <p>{t('blocked')}</p>}</>,
-    warnings: planned.warnings ?? [],
-    details: <LeftBehind items={planned.left_behind} />,
-    run: async () => done({ text: change.done, response: await request(target) }),
+    warnings: [...warnings, ...(planned.warnings ?? [])],
+    details: <>{Boolean(planned.ended_tokens?.length) && <p class="note warn">{t('invitations')} <Names of={planned.ended_tokens!} /></p>}<LeftBehind items={planned.left_behind} /></>,
+    run: async () => {
+      const response = await request(target);
+      done({ text: change.done, response: { ...response, warnings: [...warnings, ...(response.warnings ?? [])] } });
+    },
   });
 }
 
@@ -87,12 +94,13 @@ function LeftBehind({ items = [] }: { items: Schemas['LeftBehind'][] | undefined
   );
 }
 
-export function OutcomeNote({ text, response: { warnings = [], unreachable = [], slow, left_behind: left } }: Outcome) {
+export function OutcomeNote({ text, response: { warnings = [], unreachable = [], slow, ended_tokens: ended = [], left_behind: left } }: Outcome) {
   return (
     <div class={warnings.length > 0 || unreachable.length > 0 || left?.length ? 'note warn' : 'note ok'} role="status">
       <b>{text}</b>
       {warnings.map((warning) => <p key={warning}><WarningIcon /> <Sentence text={warning} /></p>)}
       {unreachable.length > 0 && <p>{t(slow ? 'slow' : 'unreachable')} <Names of={unreachable} /></p>}
+      {ended.length > 0 && <p>{t('endedTokens')} <Names of={ended} /></p>}
       <LeftBehind items={left} />
     </div>
   );

@@ -3,7 +3,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { post, type Schemas } from '../api/api.ts';
 import { ownAddress } from '../cluster/live.ts';
+import { useAction } from '../parts/action.ts';
 import { Once } from '../parts/copy.tsx';
+import { format } from '../parts/formats.ts';
 import { ProblemBox } from '../parts/problem.tsx';
 import { texts } from '../base/texts.ts';
 import { type Outcome, OutcomeNote } from './user_changes.tsx';
@@ -29,7 +31,8 @@ export const rolesFor = (kind: string | undefined): string[] => [...(kind === 's
 /** `returning`: a blocked user, whose name goes into the form. */
 export function UserForm({ returning, reload }: { returning: { name: string } | null; reload: () => void }) {
   const [form, setForm] = useState({ name: '', role: 'viewer', kind: 'person', value: '' });
-  const [result, setResult] = useState<{ secret?: { about: string; text: string }; outcome?: Outcome; error?: unknown }>({});
+  const [result, setResult] = useState<{ secret?: { about: string; text: string }; outcome?: Outcome }>({});
+  const { run, submit, isBusy, error } = useAction();
   const nameField = useRef<HTMLInputElement>(null);
   useEffect(() => {
     if (!returning) return;
@@ -39,7 +42,6 @@ export function UserForm({ returning, reload }: { returning: { name: string } | 
   const { kind } = form;
   const isForSso = kind === 'sso' || kind === 'group';
   const role = rolesFor(kind).includes(form.role) ? form.role : 'viewer';
-  const fail = (error: unknown) => setResult({ error });
 
   const add = async () => {
     const name = kind === 'group' ? form.name.replace(/^(group:)?/, 'group:') : form.name;
@@ -54,23 +56,20 @@ export function UserForm({ returning, reload }: { returning: { name: string } | 
   const join = async () => {
     const made = await post<Schemas['createJoinToken']>('/admin/join-tokens');
     setResult({ secret: { about: t('joinAbout'), text: `p2p_admin worker --coord ${ownAddress()} --join-token ${made.token}` } });
-  };
-  const submit = (event: Event) => {
-    event.preventDefault();
-    add().catch(fail);
+    reload();
   };
   const bound = (name: keyof typeof form) => ({ value: form[name], onInput: (event: { currentTarget: { value: string } }) => setForm({ ...form, [name]: event.currentTarget.value }) });
   return (
     <>
-      <form class="fields" aria-label={t('add')} onSubmit={submit}>
+      <form class="fields" aria-label={t('add')} onSubmit={submit(add)}>
         <label class="field">{t('use')}<select {...bound('kind')}>{kinds.map((one) => <option key={one} value={one}>{t(one)}</option>)}</select></label>
-        <label class="field">{t('name')}<input ref={nameField} required autocapitalize="off" spellcheck={false} pattern={`${kind === 'group' ? '(group:)?' : ''}[a-z0-9._@\\-]+`} {...bound('name')} /></label>
+        <label class="field">{t('name')}<input ref={nameField} required autocapitalize="off" spellcheck={false} {...format('user')} {...bound('name')} /></label>
         <label class="field">{t('role')}<select {...bound('role')} value={role}>{rolesFor(kind).map((one) => <option key={one} value={one}>{one === 'none' ? t('none') : one}</option>)}</select></label>
         {isForSso && <label class="field">{t('value')}<input placeholder={t('differs')} autocapitalize="off" spellcheck={false} {...bound('value')} /></label>}
-        <button>{t(kind === 'group' ? 'addGroup' : 'add')}</button>
-        <button type="button" onClick={() => join().catch(fail)}>{t('join')}</button>
+        <button disabled={isBusy}>{t(kind === 'group' ? 'addGroup' : 'add')}</button>
+        <button type="button" disabled={isBusy} onClick={() => run(join)}>{t('join')}</button>
       </form>
-      {result.error !== undefined && <ProblemBox error={result.error} />}
+      {error !== null && <ProblemBox error={error} />}
       {result.secret && <Once {...result.secret} />}
       {result.outcome && <OutcomeNote {...result.outcome} />}
     </>

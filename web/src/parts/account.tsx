@@ -1,5 +1,6 @@
 // The account under which a command or shell runs: any for an administrator, else one that the user's rules name.
 import { texts } from '../base/texts.ts';
+import { format } from './formats.ts';
 
 const t = texts({ en: { own: "the node's user" }, ru: { own: 'как у узла' } });
 
@@ -15,7 +16,7 @@ export function AccountField({ title, value, choices, change, disabled = false }
           {choices.map((name) => <option key={name}>{name}</option>)}
         </select>
       ) : (
-        <input size={16} value={value} placeholder={t('own')} pattern="[^ :]+" autocapitalize="off" spellcheck={false} disabled={disabled} onInput={(event) => change(event.currentTarget.value.trim())} />
+        <input size={16} value={value} placeholder={t('own')} {...format('account')} autocapitalize="off" spellcheck={false} disabled={disabled} onInput={(event) => change(event.currentTarget.value.trim())} />
       )}
     </label>
   );

@@ -4,6 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { forgetAtLogout } from '../cluster/live.ts';
+import { useAction } from './action.ts';
 import { Sentence } from './sentence.tsx';
 import { furtherRisks, namesOf, type Risk } from '../api/risks.ts';
 import { texts } from '../base/texts.ts';
@@ -39,6 +40,10 @@ export interface Act {
   nodes: string[];
   command: string;
   details?: ComponentChildren;
+  /** The text of the button that changes nothing, where "Cancel" would be ambiguous. */
+  decline?: string;
+  /** The error of a dry run. The dialog then only shows it. */
+  refusal?: unknown;
   /** `form` has the fields of `details`, and `accept` names the risks that the user has seen. Without it, the button is disabled. */
   run?: (form: FormData, accept: string[]) => Promise<unknown>;
 }
@@ -61,8 +66,14 @@ export function Dialog({ title, onClose, children }: { title: string; onClose?: 
     event.preventDefault();
     onClose?.();
   };
+  // A browser closes a dialog when Escape is pressed repeatedly, whatever the page says.
+  const reopen = () => {
+    if (element.current?.open !== false) return;
+    if (onClose) onClose();
+    else element.current.showModal();
+  };
   return (
-    <dialog ref={element} aria-labelledby="dialog-title" onCancel={cancel}>
+    <dialog ref={element} aria-labelledby="dialog-title" onCancel={cancel} onClose={reopen}>
       <ClusterTitle />
       <h2 id="dialog-title">{title}</h2>
       {children}
@@ -78,8 +89,8 @@ export function Question() {
 function Asked({ act }: { act: Act }) {
   const [count, setCount] = useState('');
   const [lateRisks, setLateRisks] = useState<Risk[]>([]);
-  const [busy, setBusy] = useState(false);
-  const [error, setError] = useState<unknown>(null);
+  const action = useAction();
+  const error = act.refusal ?? action.error;
   const n = act.nodes.length;
   const needsCount = n > mostWithoutCount;
   const risks = [...(act.risks ?? []), ...lateRisks];
@@ -88,32 +99,24 @@ function Asked({ act }: { act: Act }) {
   // Over another page, the question would seem to be about that page. Work that has begun keeps its dialog, to show a failure.
   useLayoutEffect(() => {
     const withdraw = () => {
-      if (!busy) asked.value = null;
+      if (!action.isBusy) asked.value = null;
     };
     addEventListener('hashchange', withdraw);
     return () => removeEventListener('hashchange', withdraw);
-  }, [busy]);
-  const run = async (event: Event) => {
-    event.preventDefault();
-    setBusy(true);
-    setError(null);
+  }, [action.isBusy]);
+  const answer = async (form: FormData) => {
     try {
-      await act.run?.(new FormData(event.currentTarget as HTMLFormElement), accept);
+      await act.run?.(form, accept);
       if (isAsked(act)) asked.value = null;
     } catch (problem) {
       const further = furtherRisks(problem, risks);
-      if (further.length > 0) setLateRisks([...lateRisks, ...further]);
-      else setError(problem);
+      if (further.length === 0) throw problem;
+      setLateRisks([...lateRisks, ...further]);
     }
-    setBusy(false);
-  };
-  // The second half of a double click would accept a risk that the first half has revealed.
-  const ignoreRepeat = (event: MouseEvent) => {
-    if (lateRisks.length > 0 && event.detail > 1) event.preventDefault();
   };
   return (
     <Dialog title={act.title} onClose={() => (asked.value = null)}>
-      <form onSubmit={run}>
+      <form onSubmit={(event) => action.submit(() => answer(new FormData(event.currentTarget)))(event)}>
         <p>{act.effect}</p>
         {act.lead}
         {risks.length > 0 && <RiskList risks={risks} isLate={lateRisks.length > 0} />}
@@ -121,7 +124,7 @@ function Asked({ act }: { act: Act }) {
         {act.notes?.filter(isNoRisk).map((note) => <p key={note} class="note"><Sentence text={note} /></p>)}
         {n > 0 && <p>{t('nodes', { n, names: act.nodes.join(', ') })}</p>}
         {act.details}
-        <CommandLine command={accept.length > 0 ? `${act.command} --accept ${quoted(accept.join(','))}` : act.command} />
+        {act.command && <CommandLine command={accept.length > 0 ? `${act.command} --accept ${quoted(accept.join(','))}` : act.command} />}
         {needsCount && (
           <label>
             {t('count', { n })}
@@ -130,10 +133,10 @@ function Asked({ act }: { act: Act }) {
         )}
         {error !== null && <ProblemBox error={error} />}
         <div class="row">
-          <button class={act.danger || risks.length > 0 ? 'primary danger' : 'primary'} disabled={busy || !act.run || (needsCount && count !== String(n))} onClick={ignoreRepeat}>
+          <button class={act.danger || risks.length > 0 ? 'primary danger' : 'primary'} disabled={action.isBusy || !act.run || (needsCount && count !== String(n))}>
             {risks.length > 0 ? t('anyway', { title: act.title }) : act.title}
           </button>
-          <button type="button" onClick={() => (asked.value = null)}>{t('cancel')}</button>
+          <button type="button" onClick={() => (asked.value = null)}>{act.decline ?? t('cancel')}</button>
         </div>
       </form>
     </Dialog>

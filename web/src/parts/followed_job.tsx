@@ -9,12 +9,14 @@ import { ProblemBox } from './problem.tsx';
 
 const t = texts({
   en: {
-    lost: 'The connection to the job was lost. The job may still be running, and this page shows its last known state. Reconnecting …', cancel: 'Cancel',
+    lost: 'The connection to the job was lost. The job may still be running, and this page shows its last known state. Reconnecting …',
     command: 'The command will be stopped on all nodes where it is running, and will not start on any others.', other: 'The job will not start on any further machine. Where it has begun, it may still take effect.',
+    cancel: 'Cancel the job', keep: 'Let it run',
   },
   ru: {
-    lost: 'Связь с заданием потеряна. Оно может продолжаться; показано последнее известное состояние. Повторное подключение …', cancel: 'Отменить',
+    lost: 'Связь с заданием потеряна. Оно может продолжаться; показано последнее известное состояние. Повторное подключение …',
     command: 'Команда завершится на всех узлах, где она выполняется, и не начнётся на других.', other: 'На остальных машинах задание не начнётся. Там, где оно начато, оно ещё может выполниться.',
+    cancel: 'Отменить задание', keep: 'Пусть выполняется',
   },
 });
 
@@ -52,6 +54,7 @@ export function ConnectionNote({ of: { isLost, error } }: { of: Followed }) {
 export function CancelButton({ job }: { job: Job }) {
   const cancel = () => ask({
     title: t('cancel'),
+    decline: t('keep'),
     danger: true,
     effect: t(job.kind === 'command' ? 'command' : 'other'),
     nodes: (job.nodes ?? []).filter((node) => node.status === 'running').map((node) => node.node_id),

@@ -73,9 +73,10 @@ export function Fields(props: Omit<FieldProps, 'name' | 'required'> & { required
     const empty = Object.values(now).every((one) => jsonText(one) === '{}');
     props.change(empty && props.required === false ? undefined : withObjects(props.schema, now));
   };
+  const isRequired = (name: string) => props.schema.required?.includes(name) ?? false;
   return (
     <>
-      {Object.entries(props.schema.properties ?? {}).map(([name, schema]) => (
+      {Object.entries(props.schema.properties ?? {}).toSorted(([a], [b]) => Number(isRequired(b)) - Number(isRequired(a))).map(([name, schema]) => (
         <Field
           key={name}
           name={name}
@@ -83,7 +84,7 @@ export function Fields(props: Omit<FieldProps, 'name' | 'required'> & { required
           value={members[name]}
           change={(value) => change(name, value)}
           pointer={`${props.pointer}/${name}`}
-          required={props.value !== undefined && (props.schema.required?.includes(name) ?? false)}
+          required={props.value !== undefined && isRequired(name)}
           secret={props.secret || isSecret(name, schema)}
           errors={props.errors}
         />
@@ -147,11 +148,7 @@ function Input({ id, schema, value, change, required, secret, invalid }: FieldPr
     return <input {...common} {...inputType(masked)} value={text} maxLength={schema.maxLength} onInput={(event) => change(event.currentTarget.value || undefined)} />;
   if (kind === 'text')
     return <textarea {...common} rows={2} value={text} maxLength={schema.maxLength} onInput={(event) => change(event.currentTarget.value || undefined)} />;
-  if (kind === 'lines')
-    return (
-      <textarea {...common} rows={3} placeholder={t('lines')} value={Array.isArray(value) ? value.join('\n') : ''}
-        onInput={(event) => change(event.currentTarget.value ? event.currentTarget.value.split('\n') : undefined)} />
-    );
+  if (kind === 'lines') return <LinesInput {...common} value={value} change={change} />;
   return <JsonInput {...common} value={value} change={change} />;
 }
 
@@ -177,6 +174,17 @@ function NumberInput({ kind, schema, first, change, masked, ...common }: { id: s
     change(why ? undefined : parseNumber(typed));
   };
   return <input {...common} {...inputType(masked)} value={text} onInput={(event) => read(event.currentTarget)} />;
+}
+
+/** A line end closes an item, and begins none. */
+function LinesInput({ value, change, ...common }: { id: string; value: Json | undefined; change: Change }) {
+  const [text, setText] = useState(Array.isArray(value) ? value.join('\n') : '');
+  const read = (typed: string) => {
+    const items = typed.replace(/\n+$/, '');
+    setText(typed);
+    change(items ? items.split('\n') : undefined);
+  };
+  return <textarea {...common} rows={3} placeholder={t('lines')} value={text} onInput={(event) => read(event.currentTarget.value)} />;
 }
 
 /** Any value as JSON. What cannot be read is not sent, and the field says why. */

@@ -1,8 +1,9 @@
 // Shows the node's plan for a job, and starts the job on exactly those machines once the user has confirmed it.
 import { useState } from 'preact/hooks';
 
-import { ApiError } from '../api/api.ts';
-import type { Plan } from '../jobs/jobs.ts';
+import { ApiError, type Schemas } from '../api/api.ts';
+import { duration } from '../base/units.ts';
+import type { Job, Plan } from '../jobs/jobs.ts';
 import { acceptMember, type Planned } from '../api/risks.ts';
 import { link } from '../base/route.ts';
 import { texts } from '../base/texts.ts';
@@ -18,6 +19,7 @@ const t = texts({
     nothing: 'No selected machine needs this job', waitJobs: 'Wait for other jobs on the machine',
     force: 'Force: restart despite locks, package managers, or a node that would not start again',
     ignoreServices: 'Do not wait for deployed services',
+    limit: 'Time limit per node', batch: 'Batch size',
   },
   ru: {
     batches: 'Группы по порядку', arguments: 'Аргументы', folder: 'Рабочий каталог', account: 'От имени', service: 'В сервисе', failures: 'Допустимое число сбоев', off: 'Эти машины выключены:',
@@ -25,6 +27,7 @@ const t = texts({
     nothing: 'Ни одной из выбранных машин это задание не нужно', waitJobs: 'Ждать другие задания на машине',
     force: 'Принудительно: несмотря на блокировки, менеджеры пакетов и узел, который не запустится снова',
     ignoreServices: 'Не ждать развёрнутые сервисы',
+    limit: 'Лимит времени на узел', batch: 'Размер партии',
   },
 });
 
@@ -59,15 +62,29 @@ export function confirmPlan({ plan, risks }: Planned<Plan>, { start, follow = op
   ask({ ...words, nodes, risks, notes: plan.notes ?? [], warnings: [...warnings, ...others], lead: <Obstacles plan={plan} />, details: <Details plan={plan} variables={names} />, run });
 }
 
+/** How a job will run, or has run. */
+export function JobOptions({ request, job }: { request: Schemas['JobRequest']; job: Pick<Job, 'as' | 'in' | 'max_failures' | 'timeout_ms'> }) {
+  const limit = job.timeout_ms ?? request.timeout_ms;
+  const options = [
+    [t('arguments'), request.arguments?.map(quoted).join(' ')],
+    [t('folder'), request.working_dir],
+    [t('account'), request.as ?? job.as],
+    [t('service'), job.in],
+    [t('limit'), limit ? duration(limit / 1000) : ''],
+    [t('batch'), request.batch?.toString()],
+    [t('failures'), (job.max_failures ?? request.max_failures)?.toString()],
+  ].filter(([, value]) => value);
+  return options.length > 0 && <dl class="facts">{options.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>;
+}
+
 function Details({ plan, variables }: { plan: Plan; variables: string[] }) {
   const { request, batches, left_unknown: left = [] } = plan;
   const reached = new Set(batches.flat());
   const off = plan.nodes.map((node) => node.node_id).filter((id) => !reached.has(id));
-  const options = [[t('arguments'), request.arguments?.map(quoted).join(' ')], [t('folder'), request.working_dir], [t('account'), request.as ?? plan.as], [t('service'), plan.in], [t('failures'), plan.max_failures?.toString()]];
   return (
     <>
       <p><code class="wrap">{plan.title}</code></p>
-      <dl class="facts">{options.filter(([, value]) => value).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
+      <JobOptions request={request} job={plan} />
       {batches.length > 0 && (
         <>
           <p id="batches"><b>{t('batches')}</b></p>
@@ -103,19 +120,19 @@ export function Switch({ title, isOn, change }: SwitchState & { title: string })
 export const ForceSwitch = (state: SwitchState) => <Switch title={t('force')} {...state} />;
 export const ServicesSwitch = (state: SwitchState) => <Switch title={t('ignoreServices')} {...state} />;
 
+export const noRestartOptions = { waitJobs: false, force: false, ignoresServices: false };
+type RestartOptions = typeof noRestartOptions;
+
 /** The options of a job that reboots machines: as switches, as members of the request, and for the command line. */
-export function useRestartOptions() {
-  const [waitJobs, setWaitJobs] = useState(false);
-  const [force, setForce] = useState(false);
-  const [ignoresServices, setIgnoresServices] = useState(false);
+export function restartOptions({ waitJobs, force, ignoresServices }: RestartOptions, change: (part: Partial<RestartOptions>) => void) {
   return {
     members: { ...(waitJobs ? { wait_jobs: true } : {}), ...(force ? { force } : {}), ...(ignoresServices ? { ignore_services: true } : {}) },
     options: [waitJobs && '--wait-jobs', force && '--force', ignoresServices && '--ignore-services'].filter(Boolean).join(' '),
     switches: (
       <div class="row">
-        <Switch title={t('waitJobs')} isOn={waitJobs} change={setWaitJobs} />
-        <ForceSwitch isOn={force} change={setForce} />
-        <ServicesSwitch isOn={ignoresServices} change={setIgnoresServices} />
+        <Switch title={t('waitJobs')} isOn={waitJobs} change={(isOn) => change({ waitJobs: isOn })} />
+        <ForceSwitch isOn={force} change={(isOn) => change({ force: isOn })} />
+        <ServicesSwitch isOn={ignoresServices} change={(isOn) => change({ ignoresServices: isOn })} />
       </div>
     ),
   };

@@ -10,7 +10,7 @@ import { isLocal, may } from '../access/session.ts';
 import { texts } from '../base/texts.ts';
 import { quoted } from './copy.tsx';
 import { askWithImpact } from './impact.ts';
-import { Reasons } from './missing.tsx';
+import { Reasons } from './incomplete.tsx';
 
 const t = texts({
   en: {

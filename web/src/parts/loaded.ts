@@ -27,7 +27,8 @@ function useLoaded<T>(id: string | null, load: (signal: AbortSignal) => Promise<
     load(aborter.signal).then(
       (data) => setState({ id, data, error: null }),
       (error: unknown) => {
-        if (!aborter.signal.aborted) setState((before) => ({ id, data: before.id === id ? before.data : null, error }));
+        const isGone = error instanceof ApiError && [403, 404].includes(error.problem.status);
+        if (!aborter.signal.aborted) setState((before) => ({ id, data: before.id === id && !isGone ? before.data : null, error }));
       },
     ).finally(() => {
       if (running.current === aborter) running.current = null;

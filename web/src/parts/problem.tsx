@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 
 import { ApiError, type Problem } from '../api/api.ts';
-import { russianErrors } from '../api/error_texts.ts';
+import { namesFlag, russianErrors, withoutFlagAdvice } from '../api/error_texts.ts';
 import { Sentence } from './sentence.tsx';
 import { language, texts } from '../base/texts.ts';
 import { Copy } from './copy.tsx';
@@ -13,14 +13,15 @@ const t = texts({
 });
 
 export function ProblemBox({ error }: { error: unknown }) {
-  const problem: Problem = error instanceof ApiError ? error.problem : { title: t('failed'), status: 0, detail: String(error) };
+  const problem: Problem = error instanceof ApiError ? error.problem : { title: t('failed'), status: 0, detail: error instanceof Error ? error.message : String(error) };
+  const [detail, hint] = [problem.detail, problem.hint].map((text = '') => withoutFlagAdvice(text));
   const meaning = language() === 'ru' && russianErrors[problem.code ?? ''];
   return (
     <div class="note bad" role="alert">
       <b>{problem.title}</b>
       {meaning && <p lang="ru"><Sentence text={meaning} /></p>}
-      {problem.detail && <p><Sentence text={problem.detail} /></p>}
-      {problem.hint && problem.hint !== problem.detail && <p>→ <Sentence text={problem.hint} /></p>}
+      {detail && <p><Sentence text={detail} /></p>}
+      {hint && hint !== detail && !namesFlag(hint) && <p>→ <Sentence text={hint} /></p>}
       {problem.trace_id && (
         <p class="mute">
           {t('trace')} <code>{problem.trace_id}</code> <Copy text={problem.trace_id} />

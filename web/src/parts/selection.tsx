@@ -31,17 +31,15 @@ export function SelectionFields() {
   );
 }
 
-/** `among`: the machines that the page's other filters select. */
-export function SelectionNotes({ selection: { error, lacking, stale, warnings }, among }: { selection: Selection; among?: Set<string> }) {
-  const counts = (id: string) => among?.has(id) ?? true;
+export function SelectionNotes({ selection: { error, lacking, stale, warnings } }: { selection: Selection }) {
   return (
     <>
       {error !== null && <p class="note bad" role="alert"><Sentence text={error instanceof ApiError ? error.message : String(error)} /></p>}
-      {groupsBy(lacking.filter((one) => counts(one.node_id)), (one) => one.key + one.reason).map(([id, same]) => (
+      {groupsBy(lacking, (one) => one.key + one.reason).map(([id, same]) => (
         <p key={id} class="note warn"><Sentence text={t('lacking', { ...same[0]! })} /> <Names of={same.map((one) => one.node_id)} /></p>
       ))}
       {warnings.map((text) => <p key={text} class="note warn"><Sentence text={text} /></p>)}
-      {stale.some(counts) && <p class="note warn">{t('stale')} <Names of={stale.filter(counts)} /></p>}
+      {stale.length > 0 && <p class="note warn">{t('stale')} <Names of={stale} /></p>}
     </>
   );
 }

@@ -13,6 +13,7 @@ const t = texts({
     rolled_back: 'rolled back', removed: 'removed', fetching: 'fetching', active: 'active', inactive: 'inactive', activating: 'starting',
     deactivating: 'stopping', unknown: 'unknown', healthy: 'healthy', unhealthy: 'unhealthy', warning: 'warning', unchecked: 'not checked', warming_up: 'warming up', missed: 'missed', not_started: 'not started',
     down: 'down', on_trial: 'on trial',
+    working: 'running',
   },
   ru: {
     alive: 'работает', ready: 'готов', running: 'работает', ok: 'успешно', suspected: 'не отвечает', dead: 'мёртв',
@@ -22,6 +23,7 @@ const t = texts({
     rolled_back: 'возвращён', removed: 'удалён', fetching: 'загружает', active: 'работает', inactive: 'не запущен', activating: 'запускается',
     deactivating: 'останавливается', unknown: 'неизвестно', healthy: 'исправен', unhealthy: 'неисправен', warming_up: 'прогревается', warning: 'предупреждение', unchecked: 'не проверяется', missed: 'просрочен', not_started: 'не начат',
     down: 'не работает', on_trial: 'на испытании',
+    working: 'выполняется',
   },
 });
 
@@ -34,7 +36,7 @@ const families: [Tone, IconNode, Known[]][] = [
   ['warn', CircleQuestionMark, ['suspected', 'unknown']],
   ['warn', CirclePause, ['draining']],
   ['warn', Clock, ['pending', 'on_trial']],
-  ['mute', CircleDashed, ['starting', 'stopping', 'calling', 'waiting', 'fetching', 'activating', 'deactivating', 'warming_up']],
+  ['mute', CircleDashed, ['starting', 'stopping', 'calling', 'waiting', 'fetching', 'activating', 'deactivating', 'warming_up', 'working']],
   ['mute', CircleMinus, ['stopped', 'left', 'cancelled', 'skipped', 'removed', 'inactive', 'unchecked']],
   ['bad', CircleX, ['unhealthy', 'dead', 'down', 'failed', 'error', 'timeout', 'unreachable', 'interrupted', 'missed', 'not_started']],
 ];
@@ -43,6 +45,9 @@ const looks = new Map<string, { tone: Tone; icon: IconNode }>(families.flatMap((
 /** A state that this page does not know is shown as a failure, under its own name. */
 export const lookOf = (state: string) => looks.get(state) ?? { tone: 'bad' as const, icon: CircleX };
 export const stateWord = (state: string): string => (looks.has(state) ? t(state as Known) : state.replaceAll('_', ' '));
+
+/** Work that is running has not succeeded yet, unlike a service that is running. */
+export const ofWork = (state: string): string => (state === 'running' ? 'working' : state);
 
 export function Status({ of }: { of: string }) {
   const { tone, icon } = lookOf(of);

@@ -9,12 +9,13 @@ import { parameter, route, setParameters } from '../base/route.ts';
 import { csv, download } from '../base/table_file.ts';
 import { texts } from '../base/texts.ts';
 import { Icon } from './icon.tsx';
+import { Incomplete } from './incomplete.tsx';
 import { Empty } from './problem.tsx';
 import { useTableLayout } from './table_layout.ts';
 
 const t = texts({
-  en: { none: 'Nothing matches “{q}”', clear: 'Clear the filter', rows: 'Rows {first} to {last} of {n}', previous: 'Previous', next: 'Next', save: 'Download CSV', order: 'Sort by', usual: 'Default order', descending: '{title}, descending' },
-  ru: { none: 'Ничего не найдено: «{q}»', clear: 'Сбросить фильтр', rows: 'Строки {first}–{last} из {n}', previous: 'Назад', next: 'Далее', save: 'Скачать CSV', order: 'Порядок', usual: 'По умолчанию', descending: '{title}, по убыванию' },
+  en: { part: 'The filter covers only the {n} rows that are loaded.', none: 'Nothing matches “{q}”', clear: 'Clear the filter', rows: 'Rows {first} to {last} of {n}', previous: 'Previous', next: 'Next', save: 'Download CSV', order: 'Sort by', usual: 'Default order', descending: '{title}, descending' },
+  ru: { part: 'Фильтр охватывает только загруженные строки: {n}.', none: 'Ничего не найдено: «{q}»', clear: 'Сбросить фильтр', rows: 'Строки {first}–{last} из {n}', previous: 'Назад', next: 'Далее', save: 'Скачать CSV', order: 'Порядок', usual: 'По умолчанию', descending: '{title}, по убыванию' },
 });
 
 export interface Column<Row> {
@@ -57,6 +58,8 @@ export function Table<Row>(props: {
   file?: string;
   /** The user has chosen columns to compare, so only a phone shows cards; a wider screen scrolls sideways. */
   compares?: boolean;
+  /** There are more rows than these, which the filter cannot find. */
+  isPart?: boolean;
 }) {
   const [turned, setTurned] = useState({ view: '', page: 0 });
   const { box, layout } = useTableLayout(props.columns.length, props.compares ?? false);
@@ -67,9 +70,11 @@ export function Table<Row>(props: {
   let rows = matching(props.rows, props.columns, q);
   if (column) rows = rows.toSorted((a, b) => compare(column.value(a), column.value(b)) * (order.startsWith('-') ? -1 : 1));
   if (props.rows.length === 0) return <>{props.empty ?? <Empty />}</>;
+  const reach = props.isPart && q !== '' && <Incomplete>{t('part', { n: props.rows.length })}</Incomplete>;
   if (rows.length === 0)
     return (
       <Empty title={t('none', { q })}>
+        {reach}
         <button type="button" onClick={() => setParameters({ q: '' })}>{t('clear')}</button>
       </Empty>
     );
@@ -83,13 +88,14 @@ export function Table<Row>(props: {
   const [first, last] = [page * pageSize, Math.min((page + 1) * pageSize, rows.length)];
   const pager = rows.length > pageSize && (
     <>
-      <button type="button" class="small" disabled={page === 0} onClick={() => setTurned({ view, page: page - 1 })}>{t('previous')}</button>
-      <button type="button" class="small" disabled={last === rows.length} onClick={() => setTurned({ view, page: page + 1 })}>{t('next')}</button>
+      <button type="button" class="small" data-repeats disabled={page === 0} onClick={() => setTurned({ view, page: page - 1 })}>{t('previous')}</button>
+      <button type="button" class="small" data-repeats disabled={last === rows.length} onClick={() => setTurned({ view, page: page + 1 })}>{t('next')}</button>
       <span class="mute">{t('rows', { first: first + 1, last, n: rows.length })}</span>
     </>
   );
   return (
     <>
+      {reach}
       {pager && <div class="row">{pager}</div>}
       {isStacked && rows.length > 1 && <Order columns={props.columns} order={column ? order : ''} />}
       <div ref={box} class={`scroll ${layout}`} tabIndex={0} role="region" aria-label={props.label}>

@@ -5,7 +5,7 @@ import { activityFigures, useActivity } from '../cluster/activity.ts';
 import { series } from '../cluster/figures.ts';
 import { isOff } from '../api/model.ts';
 import { Chart, type Line } from './chart.tsx';
-import { Missing } from './missing.tsx';
+import { Missing } from './incomplete.tsx';
 import { ProblemBox } from './problem.tsx';
 
 const historyInterval = 60_000;

@@ -3,22 +3,24 @@ import { useState } from 'preact/hooks';
 
 import type { Json } from '../api/api.ts';
 import { jsonText } from '../api/exact_json.ts';
-import { rowsOf } from '../calls/schema.ts';
+import { tableOf } from '../calls/schema.ts';
 import { number, texts } from '../base/texts.ts';
 import { Copy } from './copy.tsx';
 import { type Column, Table } from './table.tsx';
 
 const t = texts({
-  en: { table: 'Table', tree: 'Tree', json: 'JSON', view: 'Result view', result: 'Result' },
-  ru: { table: 'Таблица', tree: 'Дерево', json: 'JSON', view: 'Вид результата', result: 'Результат' },
+  en: { others: 'Other members', table: 'Table', tree: 'Tree', json: 'JSON', view: 'Result view', result: 'Result' },
+  ru: { others: 'Остальные поля', table: 'Таблица', tree: 'Дерево', json: 'JSON', view: 'Вид результата', result: 'Результат' },
 });
 
-const mostColumns = 12;
+/** With more, there is no table. */
+const mostColumns = 100;
 type View = 'table' | 'tree' | 'json';
 
 export function ValueView({ value }: { value: Json }) {
-  const rows = rowsOf(value);
-  const views: View[] = rows.length > 0 ? ['table', 'tree', 'json'] : ['tree', 'json'];
+  const table = tableOf(value);
+  const names = [...new Set(table?.rows.flatMap(Object.keys))];
+  const views: View[] = names.length > 0 && names.length <= mostColumns ? ['table', 'tree', 'json'] : ['tree', 'json'];
   const [chosen, choose] = useState<View | null>(null);
   const view = chosen && views.includes(chosen) ? chosen : views[0]!;
   if (value === null || typeof value !== 'object')
@@ -31,22 +33,27 @@ export function ValueView({ value }: { value: Json }) {
         ))}
         <Copy text={jsonText(value, 2)} />
       </div>
-      {view === 'table' && <Rows rows={rows} />}
+      {view === 'table' && table && (
+        <>
+          {Object.keys(table.rest).length > 0 && <div class="tree" tabIndex={0} role="region" aria-label={t('others')}><Tree value={table.rest} open /></div>}
+          {table.name && <p><b>{table.name}</b></p>}
+          <Rows rows={table.rows} names={names} />
+        </>
+      )}
       {view === 'tree' && <div class="tree" tabIndex={0} role="region" aria-label={t('result')}><Tree value={value} open /></div>}
       {view === 'json' && <pre tabIndex={0} aria-label={t('result')}>{jsonText(value, 2)}</pre>}
     </div>
   );
 }
 
-function Rows({ rows }: { rows: Record<string, Json>[] }) {
-  const names = [...new Set(rows.slice(0, 100).flatMap(Object.keys))].slice(0, mostColumns);
+function Rows({ rows, names }: { rows: Record<string, Json>[]; names: string[] }) {
   const columns: Column<Record<string, Json>>[] = names.map((name) => ({
     id: name,
     title: name,
     value: (row) => cellValue(row[name]),
     numeric: rows.every((row) => row[name] == null || ['number', 'bigint'].includes(typeof row[name])),
   }));
-  return <Table label={t('result')} rows={rows} columns={columns} id={(row) => String(rows.indexOf(row))} />;
+  return <Table label={t('result')} rows={rows} columns={columns} id={(row) => String(rows.indexOf(row))} compares={names.length > 12} />;
 }
 
 function cellValue(value: Json | undefined): string | number | null {

@@ -1,7 +1,7 @@
 // The lines of the cluster's log that match a filter, and those that follow. The nodes search, so a match may be older than the lines that were shown.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { get, lines as rowsOf, query, type Schemas, send, unlessSilent } from '../api/api.ts';
+import { get, getAll, isRefusal, lines as rowsOf, query, type Schemas, send, unlessSilent } from '../api/api.ts';
 import type { Account, LogLine } from '../api/model.ts';
 
 export type Entry = LogLine & { dropped?: number };
@@ -33,7 +33,7 @@ export function withRows(log: Log, rows: (Entry | Account)[], mostLines: number)
   const known = new Set(lines.map(idOf));
   const nodes = new Map(log.nodes.map((node) => [node.node_id, node]));
   for (const row of rows as (Entry & Partial<Account>)[]) {
-    if (row.outcome) nodes.set(row.node, { ...row, node_id: row.node, outcome: row.outcome });
+    if (row.outcome) nodes.set(row.node, { ...(row.outcome === 'ok' && nodes.get(row.node)), ...row, node_id: row.node, outcome: row.outcome });
     else if (row.dropped || (row.message !== undefined && !known.has(idOf(row)))) lines.push(row);
     known.add(idOf(row));
   }
@@ -42,8 +42,14 @@ export function withRows(log: Log, rows: (Entry | Account)[], mostLines: number)
   return { lines: lines.slice(-mostLines), nodes: [...nodes.values()], cursor: isCut ? null : log.cursor, isCut, added, error: null };
 }
 
+/** All lines that the nodes keep for a filter, the oldest first. */
+export async function wholeLog(filter: Record<string, string | string[]>): Promise<Page> {
+  const all = await getAll<Page>(`/cluster/logs?${query({ ...filter, sort: '-timestamp' })}`, 'logs');
+  return { ...all, logs: all.logs.toReversed() };
+}
+
 /** `page` lines are read at a time, and `mostLines` are kept. */
-export function useLog(filter: Record<string, string>, follows: boolean, { page, mostLines }: { page: number; mostLines: number }): Log & { showEarlier: () => void } {
+export function useLog(filter: Record<string, string | string[]>, follows: boolean, { page, mostLines }: { page: number; mostLines: number }): Log & { showEarlier: () => void } {
   const target = `/cluster/logs?${query(filter)}`;
   const [log, setLog] = useState(unread);
   const latest = useRef({ target, log });
@@ -71,7 +77,7 @@ export function useLog(filter: Record<string, string>, follows: boolean, { page,
         (error: unknown) => {
           if (stop.signal.aborted) return;
           fail(error);
-          setTimeout(load, 5 * reconnectPause);
+          if (!isRefusal(error) || error.problem.status === 429) setTimeout(load, 5 * reconnectPause);
         },
       );
     load();
@@ -109,7 +115,7 @@ export function useLog(filter: Record<string, string>, follows: boolean, { page,
   const showEarlier = () =>
     void get<Page>(`${target}&${query({ limit: String(page), cursor: log.cursor ?? '' })}`).then((more) => {
       if (latest.current.target !== target) return;
-      setLog((before) => (before.cursor === log.cursor ? { ...before, lines: [...more.logs, ...(before.lines ?? [])], cursor: more.next_cursor } : before));
+      setLog((before) => (before.cursor === log.cursor ? { ...before, lines: [...more.logs, ...(before.lines ?? [])], cursor: more.next_cursor, nodes: more.nodes } : before));
     }, fail);
   return { ...log, showEarlier };
 }

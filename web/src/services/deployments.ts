@@ -8,6 +8,8 @@ export const shortHash = (hash: string | null | undefined): string => hash?.slic
 /** Longer than a version's name, so that the two do not look alike. */
 export const shortCommit = (commit: string): string => commit.slice(0, 10);
 export const isRolling = (deployment: Deployment): boolean => deployment.rollout.status === 'running';
+/** The version whose rollout has failed or was undone. It is not the deployment's own version once that is back. */
+export const failedVersion = ({ rollout }: Deployment): string | null => (['failed', 'rolled_back'].includes(rollout.status) ? rollout.package : null);
 /** A rollback then returns each node to what it had. */
 export const isUnfinished = (deployment: Deployment): boolean => isRolling(deployment) || deployment.rollout.status === 'failed';
 
@@ -47,7 +49,7 @@ type Count = { n: number; total: number };
 
 function countOn(deployment: Deployment, nodes: DeployedNode[]): Count {
   const holders = nodes.filter((node) => wantedOn(deployment, node) !== null);
-  return { n: holders.filter((node) => node.state === 'running' && !node.edits && node.running === wantedOn(deployment, node)).length, total: holders.length };
+  return { n: holders.filter((node) => ['running', 'rolled_back'].includes(node.state) && !node.edits && node.running === wantedOn(deployment, node)).length, total: holders.length };
 }
 
 export function copyCount(deployment: Deployment): Count {

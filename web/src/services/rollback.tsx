@@ -1,5 +1,6 @@
 // The rollback of a service, for every page that offers one. It shows the node's plan first.
 import { ApiError, get, path, post } from '../api/api.ts';
+import { format } from '../parts/formats.ts';
 import { type Deployment, isUnfinished, replacedVersion, shortHash } from './deployments.ts';
 import { lastStep, questionOf } from '../parts/deployment_plan.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -66,7 +67,7 @@ export async function planRollback(service: string, done: Done, { to = '', batch
     ...question,
     title: repairTitle('rollback'),
     effect: t(effect, { version: shortHash(now.package), before: shortHash(plan.package) }),
-    details: question.nodes.length > 1 && <label>{t('batch')} <input name="batch" defaultValue={batch} pattern="\d+%?" placeholder={t('steps', { n: lastStep(plan) })} /></label>,
+    details: question.nodes.length > 1 && <label>{t('batch')} <input name="batch" defaultValue={batch} {...format('count')} placeholder={t('steps', { n: lastStep(plan) })} /></label>,
     command: ['p2p_admin deploy rollback', service, to && `--to ${shortHash(to)}`, batch && `--batch ${batch}`].filter(Boolean).join(' '),
     run,
   });

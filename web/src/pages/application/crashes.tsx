@@ -2,7 +2,7 @@
 import { shortHash } from '../../services/deployments.ts';
 import { CommandLine, quoted } from '../../parts/copy.tsx';
 import type { Loaded } from '../../parts/loaded.ts';
-import { Missing } from '../../parts/missing.tsx';
+import { Missing } from '../../parts/incomplete.tsx';
 import { Empty, ProblemBox } from '../../parts/problem.tsx';
 import { texts } from '../../base/texts.ts';
 import { ago, dateAndTime } from '../../base/units.ts';

@@ -7,7 +7,7 @@ import { CommandLine, quoted } from '../../parts/copy.tsx';
 import { Icon } from '../../parts/icon.tsx';
 import { useSettled } from '../../parts/loaded.ts';
 import { LogView } from '../../parts/log_view.tsx';
-import { Missing } from '../../parts/missing.tsx';
+import { Incomplete, Missing } from '../../parts/incomplete.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { link, parameter, setParameters } from '../../base/route.ts';
 import { may } from '../../access/session.ts';
@@ -51,7 +51,7 @@ function Viewer({ service, nodes, silent }: { service: string; nodes: string[]; 
       <Missing nodes={log.nodes.filter((one) => !silent.has(one.node_id))} />
       <LogView key={[level, node, text].join()} label={t('lines')}>
         {log.cursor && <button type="button" class="more small" onClick={log.showEarlier}>{t('earlier')}</button>}
-        {log.isCut && <div class="dropped">{t('cut', { n: mostLines })}</div>}
+        {log.isCut && <Incomplete>{t('cut', { n: mostLines })}</Incomplete>}
         {!log.lines?.length && log.error === null && <div class="mute">{t(log.lines ? 'none' : 'loading')}</div>}
         {log.lines?.map((line, at) => <Line key={line.position ? line.node + line.position : at} line={line} />)}
       </LogView>
@@ -66,7 +66,7 @@ export function ServiceLog({ service, nodes, silent, isAllowed }: { service: str
     <section class="application-log">
       <div class="row spread">
         <h2>{t('title')}</h2>
-        {may('operator') && <a href={link(['logs'], { text: service })}>{t('others')}</a>}
+        {may('operator') && <a href={link(['logs'])}>{t('others')}</a>}
       </div>
       {isAllowed ? <Viewer service={service} nodes={nodes} silent={silent} /> : <Lacking service={service} text={t('role')} />}
     </section>

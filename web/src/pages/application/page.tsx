@@ -6,7 +6,7 @@ import { isRolling } from '../../services/deployments.ts';
 import { allServices } from '../../services/failures.ts';
 import { Back } from '../../parts/icon.tsx';
 import { useDocument, useEvery } from '../../parts/loaded.ts';
-import { ProblemBox } from '../../parts/problem.tsx';
+import { Empty, ProblemBox } from '../../parts/problem.tsx';
 import { Problems } from '../../parts/problem_list.tsx';
 import { ServiceState } from '../../parts/service_state.tsx';
 import { followProblems } from '../../problems/problems.ts';
@@ -27,7 +27,7 @@ import { Summary } from './summary.tsx';
 import { UsageCharts, useUsage } from './usage.tsx';
 import './page.css';
 
-const t = texts({ en: { all: 'All services', program: 'program' }, ru: { all: 'Все сервисы', program: 'программа' } });
+const t = texts({ en: { absent: 'No machine has a service of this name.', all: 'All services', program: 'program' }, ru: { absent: 'Ни на одной машине нет сервиса с таким именем.', all: 'Все сервисы', program: 'программа' } });
 
 const rolloutInterval = 1000;
 
@@ -57,7 +57,9 @@ export function ServicePage({ name }: { name: string }) {
     followProblems();
   };
   const listed = allServices.value?.find((one) => one.name === name);
-  const facts = copies.data ?? listed;
+  const isAbsent = copies.data?.total === 0 && copies.data.copies.length === 0 && !deployment.data?.package && copies.data.nodes.every((node) => node.outcome === 'ok');
+  const present = isAbsent ? null : copies.data;
+  const facts = isAbsent ? undefined : (copies.data ?? listed);
   const isProgram = (copies.data?.kind ?? listed?.kind) === 'program';
   const nodes = copies.data?.copies.map((copy) => copy.node_id) ?? [];
   // The table of copies has named these already.
@@ -68,18 +70,19 @@ export function ServicePage({ name }: { name: string }) {
       <div class="application-head">
         <h1>{name} {facts && <ServiceState of={facts} />} {isProgram && <small>{t('program')}</small>}</h1>
         <div class="attention"><Problems of={{ service: name }} shown={copies.data ? 'rollback' : ''} /></div>
-        {copies.data && <Actions service={copies.data} hasPage={Boolean(listed?.ui)} deployment={deployment.data} isByHand={deployment.isByHand} done={changed} />}
+        {present && <Actions service={present} hasPage={Boolean(listed?.ui)} deployment={deployment.data} isByHand={deployment.isByHand} done={changed} />}
       </div>
       {outcome && <p class="note" role="status">{outcome}</p>}
       {deployment.data && <RolloutNote deployment={deployment.data} />}
       {copies.error !== null && <ProblemBox error={copies.error} />}
-      {copies.data && hasProcess && <Summary service={copies.data} deployment={deployment.data} usage={usage.data} crashes={crashes.data} />}
-      {copies.data && <CopyTable service={copies.data} />}
-      {hasProcess && <UsageCharts usage={usage} deployment={deployment.data} crashes={crashes.data} silent={silent} />}
+      {isAbsent && <Empty title={t('absent')} />}
+      {present && hasProcess && <Summary service={present} deployment={deployment.data} usage={usage.data} crashes={crashes.data} />}
+      {present && <CopyTable service={present} />}
+      {hasProcess && !isAbsent && <UsageCharts usage={usage} deployment={deployment.data} crashes={crashes.data} silent={silent} />}
       {hasProcess && (
         <div class="application-records">
           <Crashes service={name} nodes={nodes} silent={silent} crashes={crashes} isAllowed={readsLog} />
-          <History service={name} deployment={deployment.data} error={deployment.error} isAllowed={deployment.isAllowed} isByHand={deployment.isByHand} crashes={crashes.data} started={() => changed('')} />
+          <History service={name} deployment={deployment.data} error={deployment.error} isAllowed={deployment.isAllowed} isByHand={deployment.isByHand && nodes.length > 0} crashes={crashes.data} started={() => changed('')} />
         </div>
       )}
       {facts && !isProgram && <>{copies.data && <ServiceCharts service={copies.data} />}<Methods service={name} /></>}

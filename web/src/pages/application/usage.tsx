@@ -6,7 +6,7 @@ import { path } from '../../api/api.ts';
 import { type Deployment, shortHash } from '../../services/deployments.ts';
 import { byteCount, Chart, coreShare, type Mark, type Points } from '../../parts/chart.tsx';
 import { type Loaded, useDocument, useEvery } from '../../parts/loaded.ts';
-import { Missing } from '../../parts/missing.tsx';
+import { Missing } from '../../parts/incomplete.tsx';
 import { Empty, ProblemBox } from '../../parts/problem.tsx';
 import { parameter, setParameters } from '../../base/route.ts';
 import { texts } from '../../base/texts.ts';

@@ -6,7 +6,7 @@ import { allServices } from '../../services/failures.ts';
 import { groupsBy } from '../../base/groups.ts';
 import { isOff } from '../../api/model.ts';
 import { useDocument } from '../../parts/loaded.ts';
-import { Missing } from '../../parts/missing.tsx';
+import { Missing } from '../../parts/incomplete.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { ServiceState, stateOfService } from '../../parts/service_state.tsx';
 import { lookOf, stateWord } from '../../parts/status.tsx';

@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 
 import { isOff } from '../../api/model.ts';
 import { StaleMark } from '../../parts/fact.tsx';
-import { MissingFacts } from '../../parts/missing.tsx';
+import { MissingFacts } from '../../parts/incomplete.tsx';
 import { ProblemBox } from '../../parts/problem.tsx';
 import { Effects, GroupRow, Lines, ProblemList, ProblemRow, Remedies } from '../../parts/problem_list.tsx';
 import { isPhone } from '../../parts/table_layout.ts';
