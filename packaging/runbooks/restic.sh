@@ -5,8 +5,8 @@
 #
 # saves this script as two runbooks, and runs the first one:
 #
-#   offsite-backup   restic.sh backup SERVICE...   makes the backups, and deletes old ones
-#   offsite-check    restic.sh check SERVICE...    fails if one of them is overdue
+#   offsite-backup   restic.sh backup COORDINATOR SERVICE...   makes the backups, and deletes old ones
+#   offsite-check    restic.sh check SERVICE...                fails if one of them is overdue
 #
 # A SERVICE is NAME[@NODE][:live], for `service backup NAME [--node NODE] [--live]`. The runbooks get these variables:
 #
@@ -57,7 +57,7 @@ schedule() {
     p2p_admin run --dry-run "${job[@]}" --node "$node" </dev/null >/dev/null ||
         refuse "--node $node: cannot make the backups, which need a coordinator that allows root; nothing was changed"
     p2p_admin runbook set offsite-backup --description 'Backs up to the restic repository' "${job[@]}" --node "$node" \
-        --batch 1 --timeout "$timeout" --cron "$cron" --zone "$zone" -- backup "${services[@]}"
+        --batch 1 --timeout "$timeout" --cron "$cron" --zone "$zone" -- backup "$node" "${services[@]}"
     p2p_admin runbook set offsite-check --description 'Fails if a backup is overdue' "${job[@]}" --node "$node" \
         --timeout 30m --cron @hourly --late 1h -- check "${services[@]}"
     p2p_admin run --runbook offsite-backup </dev/null
@@ -100,12 +100,16 @@ save() (
 )
 
 backup() {
-    local service copy options keep failed=() saved_apart=() lacks_service=''
+    local node=$1 service copy options keep failed=() saved_apart=() lacks_service=''
+    shift
     read -ra keep <<<"${BACKUP_KEEP:---keep-within 2d --keep-daily 7 --keep-weekly 5 --keep-monthly 12}"
     [[ ${keep[0]-} == --keep-* ]] || refuse "BACKUP_KEEP: expected options of \`restic forget\`, such as --keep-daily 30"
     # It removes only the locks of programs that have ended. If the repository cannot be opened, no service is stopped.
     restic unlock --quiet
-    for service; do saved_apart+=(--accept "data:${service%%[@:]*}"); done
+    for service; do   # the archive of another machine's copy does not replace this one's
+        copy=${service%:live}
+        [[ $copy == *@* && ${copy#*@} != "$node" ]] || saved_apart+=(--accept "data:${copy%@*}")
+    done
     save "$state" p2p_admin backup --quiet --accept data - || case $? in
         7) echo "add the services in the errors above to \`restic.sh schedule\`" >&2 && lacks_service=1 ;;
         *) failed+=("$state") ;;
@@ -145,7 +149,7 @@ check() {
 case ${1-} in
     schedule) "$@" ;;
     backup | check)
-        check_services "${@:2}"
+        if [ "$1" = backup ]; then check_services "${@:3}"; else check_services "${@:2}"; fi
         check_repository
         "$@"
         ;;

@@ -197,12 +197,12 @@ class Changes(NodeCase):
             with self.subTest(word):
                 replace(folder / "main.py", marked(word, f"    def hand_over(self): {body}\n")["main.py"])
                 self.wait_mark(word)
-                replace(folder / "main.py", marked("next")["main.py"])
+                replace(folder / "main.py", marked("after " + word)["main.py"])
                 self.assertIn(cause, self.wait_refusal("its state in memory was lost")["message"])
                 self.wait_mark(word)
                 for action in "disable", "enable":
                     self.node.post(f"/admin/services/{self.name}/{action}")
-                self.wait_mark("next")
+                self.wait_mark("after " + word)
 
     def test_the_state_is_handed_over_although_cleanup_fails(self):
         members = """

@@ -45,7 +45,7 @@ class ServiceOnFullDisk(MachinesTest):
         ctl.run(f"echo 2 >/root/db/version && {deploy} && redis-cli -p 7000 rpush rows second")
         ctl.run(f"! cat /dev/zero >{data}/filler 2>/dev/null")
         refused = ctl.run(f"echo 3 >/root/db/version && {deploy} 2>&1", code=7).out
-        self.assertIn("the disk of its data folder is full", refused)
+        self.assertIn("its data folder: No space left on device", refused)
         ctl.run(f"rm {data}/filler && {deploy}")
         self.assertEqual(ctl.run("redis-cli -p 7000 lrange rows 0 -1").out, "first\nsecond\n")
 

@@ -4,8 +4,6 @@
 #include <exception>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "base/time/units.hpp"
 #include "framework/service_task.hpp"
 
@@ -14,12 +12,8 @@ namespace {
 
 constexpr std::chrono::milliseconds slow_hand_over{100};  // it blocks the main loop
 
-FailureReason failed_hand_over(const ServiceSlot& at, const std::string& what) {
-  const std::string message = fmt::format(
-      "{}; to update it without its state, run `p2p_admin service disable {}` before the update, and "
-      "`service enable` after it",
-      what, at.service);
-  return {"hand_over", message, {}, 0, 0, {}};
+FailureReason failed_hand_over(std::string message) {
+  return {"hand_over", std::move(message), {}, 0, 0, {}};
 }
 
 }  // namespace
@@ -35,7 +29,7 @@ std::optional<FailureReason> save_state(ServiceSlot& at, LiveService& from, cons
   } catch (...) {
     at.handed_over_state = Value();
     const std::string cause = "hand_over() failed: " + marked_exception_text(std::current_exception());
-    return at.running == nullptr ? lost_state(at, cause) : failed_hand_over(at, cause);
+    return at.running == nullptr ? lost_state(cause) : failed_hand_over(cause);
   }
   if (const auto took = clock.now() - before; took > slow_hand_over)
     log.warn(
@@ -60,8 +54,26 @@ std::optional<FailureReason> restore_state(ServiceSlot& at, LiveService& to) {
   return std::nullopt;
 }
 
-FailureReason lost_state(const ServiceSlot& at, const std::string& cause) {
-  return failed_hand_over(at, "its state in memory was lost, because " + cause);
+FailureReason lost_state(const std::string& cause) {
+  return failed_hand_over("its state in memory was lost, because " + cause);
+}
+
+std::optional<FailureReason> unless_returning(const ServiceSlot& at, std::optional<FailureReason> failure,
+                                              LiveVersions& versions) {
+  if (!failure) return std::nullopt;
+  const std::string& next = at.candidate->instance().content_hash();
+  const bool is_rollback = next == at.earlier_content && next != at.served_content;
+  const bool is_restart = at.halted != nullptr && next == at.served_content &&
+                          at.candidate->settings().config == at.halted->settings().config;
+  if (is_rollback || is_restart) {
+    versions.note_loss(at.service,
+                       at.running == nullptr ? failure->message : lost_state(failure->message).message);
+    return std::nullopt;
+  }
+  failure->message +=
+      "; to update it without its state, remove it with `p2p_admin deploy rm` and deploy it again, or, if it "
+      "was installed by hand, run `service disable` and `service enable`";
+  return failure;
 }
 
 }  // namespace p2p

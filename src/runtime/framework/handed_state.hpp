@@ -9,6 +9,7 @@
 
 #include "base/log/log.hpp"
 #include "base/time/clock.hpp"
+#include "framework/live_versions.hpp"
 #include "framework/service_slot.hpp"
 
 namespace p2p {
@@ -23,6 +24,11 @@ namespace p2p {
 /// Passes the state to `to`, if there is any.
 [[nodiscard]] std::optional<FailureReason> restore_state(ServiceSlot& at, LiveService& to);
 /// The failure of an update whose old version has ended without its state. It stops a rollout before other copies lose theirs.
-[[nodiscard]] FailureReason lost_state(const ServiceSlot& at, const std::string& cause);
+[[nodiscard]] FailureReason lost_state(const std::string& cause);
+/// Returns the failure of a hand-over, with advice. A return to the previous version continues without the state instead, since
+/// nothing else replaces a faulty version. So does a restart, once the state is gone. `versions` reports that loss.
+[[nodiscard]] std::optional<FailureReason> unless_returning(const ServiceSlot& at,
+                                                            std::optional<FailureReason> failure,
+                                                            LiveVersions& versions);
 
 }  // namespace p2p

@@ -33,6 +33,11 @@ std::unique_ptr<LiveService> LiveVersions::create(ServiceOffer offer) {
   return live;
 }
 
+void LiveVersions::note_loss(const std::string& service, const std::string& warning) {
+  dependencies_.log.error("Service." + service, "{}", warning);
+  kills_[service] = {executor_.clock().now(), warning, true};
+}
+
 std::map<std::string, std::string> LiveVersions::kills_since(Instant since) const {
   std::map<std::string, std::string> warnings;
   for (const auto& [service, kill] : kills_)

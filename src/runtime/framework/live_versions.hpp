@@ -52,6 +52,8 @@ class LiveVersions {
   /// Whether `live` is a relay, and other programs that may need it have yet to end.
   [[nodiscard]] bool is_relay_in_use(const LiveService* live) const;
 
+  /// Logs a loss that did not fail an update. It is reported like a kill.
+  void note_loss(const std::string& service, const std::string& warning);
   /// By service: a warning about each stateful one that was killed at `timeouts.stop` since then.
   [[nodiscard]] std::map<std::string, std::string> kills_since(Instant since) const;
   /// The warning about this service; empty if there is none.

@@ -52,6 +52,21 @@ TEST_F(HandOver, a_failed_hand_over_rejects_the_new_version_and_the_old_one_keep
   }
 }
 
+TEST_F(HandOver, a_version_that_cannot_hand_over_can_be_rolled_back_and_the_loss_is_reported) {
+  for (const auto& [name, settings] : {std::pair{"a", ServiceSettings()}, std::pair{"b", stop_first()}}) {
+    const std::string service = name;
+    Plan broken;
+    broken.hand_over = []() -> Value { throw std::runtime_error("nothing left"); };
+    node.offer(service, service + "1", settings);
+    node.offer(service, service + "2", settings, std::move(broken));
+    node.executor.advance(1s);
+    node.offer(service, service + "1", settings);
+    node.executor.advance(1s);
+    EXPECT_EQ(node.call(service + "/version"), "ok \"" + service + "1\"");
+    EXPECT_TRUE(node.services.versions().kill_since(service, {}).starts_with("its state in memory was lost"));
+  }
+}
+
 TEST_F(HandOver, an_update_fails_if_the_state_is_lost_after_cleanup) {
   Plan old;
   old.hand_over = []() -> Value { throw std::runtime_error("nothing left"); };
@@ -117,7 +132,7 @@ TEST_F(StopFirst, a_version_is_not_stopped_while_the_disk_of_its_data_is_full) {
   node.offer("a", "a1", stop_first());
   node.offer("a", "a2", stop_first());
   node.executor.advance(1s);
-  EXPECT_TRUE(node.update("a").ends_with("the disk of its data folder is full")) << node.update("a");
+  EXPECT_TRUE(node.update("a").ends_with("No space left on device")) << node.update("a");
   EXPECT_EQ(node.count("cleanup a1"), 0);
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
   is_full = false;

@@ -42,7 +42,7 @@ std::string service_name_problem(const ServiceSlot& at, const std::string& name,
 /// On a full disk, the running version could not save its data, and neither it nor the new one could start.
 std::optional<FailureReason> lack_of_room(const ServiceSlot& at, const Result<std::string>& data_dir) {
   std::string trouble = data_dir ? disk_error(*data_dir, room_to_start) : data_dir.error().message();
-  if (trouble.empty() && at.is_data_disk_full) trouble = "the disk of its data folder is full";
+  if (trouble.empty() && at.is_data_disk_full) trouble = "its data folder: No space left on device";
   if (trouble.empty()) return std::nullopt;
   return FailureReason{"load", "it was not stopped, because it might not start again: " + trouble, {}, 0, 0,
                        {}};
@@ -377,7 +377,7 @@ void ServiceRegistry::start_queued_change(Slot& at) {
 /// successor was rejected stays.
 void ServiceRegistry::switch_to_candidate(Slot& at, bool rolled_back) {
   if (at.running != nullptr)
-    if (auto failure = save_state(at, *at.running, executor_.clock(), log_))
+    if (auto failure = unless_returning(at, save_state(at, *at.running, executor_.clock(), log_), versions_))
       return reject_for_state(at, *std::move(failure));
   if (at.running != nullptr || transfers_while_running(*at.candidate))
     if (auto failure = restore_state(at, *at.candidate)) {
@@ -427,6 +427,8 @@ void ServiceRegistry::record_switch(Slot& at, bool rolled_back) {
   if (!rolled_back && (is_offered || at.origin == Origin::restart)) at.update_reason.reset();
   if (!rolled_back && is_offered) at.folder_differs = false;
   at.on_refusal = nullptr;
+  if (const std::string& content = at.running->instance().content_hash(); content != at.served_content)
+    at.earlier_content = std::exchange(at.served_content, content);
   remember_program(at);
   at.running->instance().record_as_serving();
   if (!rolled_back) at.transient_failures = 0;
@@ -525,7 +527,7 @@ bool ServiceRegistry::restart(const std::string& folder) {
 void ServiceRegistry::halt_for_update(Slot& at) {
   std::optional<FailureReason> failure = lack_of_room(at, dependencies_.data_dir(at.service));
   if (!failure && transfers_while_running(*at.running))
-    failure = save_state(at, *at.running, executor_.clock(), log_);
+    failure = unless_returning(at, save_state(at, *at.running, executor_.clock(), log_), versions_);
   if (!failure) return halt_running(at);
   CallFinisher::end_finishing(at);
   at.is_paused = true;  // so that the calls that are held return to the running version
@@ -565,9 +567,12 @@ void ServiceRegistry::on_halted(Slot& at, LiveService::End end) {
   }
   if (is_restart) return restart_halted(at, Activity::starting);
   std::optional<FailureReason> failure;
-  if (at.halted == nullptr && owes_state) failure = lost_state(at, "the old version did not stop in time");
+  if (at.halted == nullptr && owes_state) failure = lost_state("the old version did not stop in time");
   if (at.halted != nullptr && !transfers_while_running(*at.halted))
     failure = save_state(at, *at.halted, executor_.clock(), log_);
+  // The rejection would be forgotten, because a version that cannot start again is replaced from the folder.
+  if (failure && at.halted == nullptr) versions_.note_loss(at.service, failure->message);
+  failure = unless_returning(at, std::move(failure), versions_);
   if (!failure && at.halted != nullptr && !transfers_while_running(*at.candidate))
     failure = restore_state(at, *at.candidate);
   if (!failure) return start(at, Activity::starting);

@@ -119,9 +119,9 @@ struct ServiceSettings {
   std::string file;  ///< "my_service/service.toml", for messages; empty: there is none
   std::string hash;  ///< SHA-256 of the file in hexadecimal; empty: there is none
 
-  /// Whether replacing `other` by this needs no action.
   /// Whether no other version may run beside one with these settings.
   [[nodiscard]] bool runs_alone() const noexcept { return exclusive || stateful; }
+  /// Whether replacing `other` by this needs no action.
   [[nodiscard]] bool operator==(const ServiceSettings& other) const = default;
 };
 

@@ -108,9 +108,11 @@ struct ServiceSlot {
   std::shared_ptr<Finishing> finishing;  ///< with Activity::finishing
   std::optional<FailureReason> reason, update_reason;
   std::string offered_content;  ///< hash of the last offer; empty if a later load has failed before its offer
-  std::string problem;          ///< in the folder, which does not keep the service from running
-  std::string program;          ///< digest of its files; empty for the built-in service
-  bool has_data = false;        ///< its data folder had files at the last look
+  std::string served_content,
+      earlier_content;             ///< hashes of the last version that ran, and of the one before it
+  std::string problem;             ///< in the folder, which does not keep the service from running
+  std::string program;             ///< digest of its files; empty for the built-in service
+  bool has_data = false;           ///< its data folder had files at the last look
   bool is_data_disk_full = false;  ///< likewise; only known for a service with its own account
   bool has_page = false;           ///< the folder has a page for browsers
   bool pending = false;            ///< the folder has changed and waits for the operator's reload

@@ -148,7 +148,7 @@ class P2P_API BaseService {
   /// `reload = "stop-first"`; otherwise both objects are initialized when they are called.
   ///
   /// Errors: if take_over() throws, the reload fails, and the old version is started again with the state.
-  /// If hand_over() throws, the new version starts without state.
+  /// If hand_over() throws, the update fails too.
   /// Limits: both are plain functions that block the loop, so they must be fast.
   virtual Value hand_over();
   virtual void take_over(Value state);

@@ -77,9 +77,10 @@ bool report_torn(CliContext& cli, const std::set<std::string>& torn, const Accep
                  std::string_view advice) {
   const std::set<std::string> services = backup::unaccepted_services(torn, accepted);
   for (const std::string& service : services)
-    cli.terminal.err(fmt::format(
-        "error: {}: its files changed while the backup copied them, so they may not fit together; {}\n",
-        service, fmt::format(fmt::runtime(advice), service)));
+    cli.terminal.err(
+        fmt::format("error: {}: its files changed while the backup copied them, or some are missing, so they "
+                    "may not fit together; {}\n",
+                    service, fmt::format(fmt::runtime(advice), service)));
   return services.empty();
 }
 

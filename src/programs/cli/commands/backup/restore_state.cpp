@@ -295,8 +295,7 @@ Result<void> check_restored_stores(const fs::path& old, const StateDir& state, R
   return {};
 }
 
-Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, const Acceptance& accepted,
-                              Restored& restored) {
+Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, Restored& restored) {
   const Result<StateDir> state = StateDir::open(incoming);
   if (auto checked = state ? check_restored_keys(*state, restored) : fail(state.error()); !checked)
     return fail(Errc::invalid_params,
@@ -312,7 +311,6 @@ Result<void> prepare_incoming(const fs::path& folder, const fs::path& incoming, 
   if (restored.has_ca_key)
     if (auto raised = raise_generation(*state, WallTime::clock::now()); !raised) return raised;
   if (auto marked = mark_jobs_as_restored(*state, restored.contents); !marked) return marked;
-  if (auto disabled = disable_torn(*state, restored.contents.torn, accepted); !disabled) return disabled;
   const Result<bool> pauses = mark_schedules_as_restored(*state, std::to_string(SystemRandom().next()));
   if (!pauses) return fail(pauses.error());
   if (*pauses)
@@ -433,12 +431,14 @@ Result<Restored> restore_state(int archive, const fs::path& folder, WallTime now
   Result<Contents> contents = unpack_state(file->get(), workspace.incoming());
   if (!contents) return unchanged(contents.error());
   restored.contents = *std::move(contents);
-  if (auto ready = prepare_incoming(folder, workspace.incoming(), accepted, restored); !ready)
+  if (auto ready = prepare_incoming(folder, workspace.incoming(), restored); !ready)
     return unchanged(ready.error());
   AccountRestore accounts;
   if (with_accounts)
     if (auto ready = unpack_accounts(file->get(), restored.contents, accounts); !ready)
       return unchanged(ready.error());
+  if (auto disabled = disable_torn(workspace.incoming(), restored.contents, accepted); !disabled)
+    return unchanged(disabled.error());
   if (auto swapped = swap_in(folder, workspace.incoming(), now, accounts, restored); !swapped)
     return fail(std::move(swapped.error()));
   restored.stopped_services = accounts.stopped;

@@ -10,6 +10,7 @@
 #include "base/text/trimmed.hpp"
 #include "cli/commands/backup/layout.hpp"
 #include "launcher/account_files.hpp"
+#include "state/state_dir.hpp"
 
 namespace p2p::backup {
 namespace {
@@ -31,12 +32,6 @@ struct Changes {
   [[nodiscard]] bool is_torn() const { return has_other_names || files > 1; }
 };
 
-/// nodes/PORT/data/NAME, for a path in or below it.
-std::filesystem::path data_folder_of_file(const std::filesystem::path& name) {
-  const std::vector<std::filesystem::path> parts(name.begin(), name.end());
-  return parts.at(0) / parts.at(1) / parts.at(2) / parts.at(3);
-}
-
 /// A data folder has the name of its service, which can differ from that of the service's folder (remembered_name.hpp).
 std::string service_of_data(const Snapshot& snapshot, const std::filesystem::path& data) {
   const std::filesystem::path node = data.parent_path().parent_path();
@@ -50,6 +45,13 @@ std::string service_of_data(const Snapshot& snapshot, const std::filesystem::pat
 }
 
 }  // namespace
+
+std::filesystem::path data_folder_of_file(const std::string& name) {
+  if (part_of(name) != Part::service_data) return {};
+  const std::filesystem::path path = name;
+  const std::vector<std::filesystem::path> parts(path.begin(), path.end());
+  return parts.at(0) / parts.at(1) / parts.at(2) / parts.at(3);
+}
 
 std::int64_t file_time_ns() {
   struct stat now{};
@@ -68,9 +70,10 @@ bool is_account_torn(const launcher::Request& service, std::int64_t since) {
   return changes.is_torn();
 }
 
-std::set<std::string> torn_in_state(const Snapshot& snapshot, const std::vector<std::string>& torn_files) {
+std::set<std::string> torn_in_state(const Snapshot& snapshot, std::span<const SnapshotFile> copied,
+                                    const std::vector<std::string>& torn_files) {
   std::map<std::filesystem::path, Changes> changes;
-  for (const SnapshotFile& each : snapshot.files)
+  for (const SnapshotFile& each : copied)
     if (struct stat facts{}; part_of(each.entry.name) == Part::service_data &&
                              ::lstat((snapshot.folder / each.entry.name).c_str(), &facts) == 0)
       changes[data_folder_of_file(each.entry.name)].note(S_ISDIR(facts.st_mode), launcher::changed_ns(facts),
@@ -93,16 +96,21 @@ std::set<std::string> unaccepted_services(const std::set<std::string>& torn, con
   return services;
 }
 
-Result<void> disable_torn(const StateDir& state, const std::set<std::string>& torn,
+Result<void> disable_torn(const std::filesystem::path& folder, Contents& contents,
                           const Acceptance& accepted) {
-  for (const std::string& name : torn) {
+  for (const auto& [name, tree] : contents.accounts)
+    if (!tree.entries.empty() && contents.lost.contains(std::string(accounts_folder) + '/' + name))
+      contents.torn.insert(name);
+  const Result<StateDir> state = StateDir::open(folder);
+  if (!state) return fail(state.error());
+  for (const std::string& name : contents.torn) {
     const launcher::Outcome<launcher::Request> copy = launcher::parse_folder_name(name);
     if (!copy || accepted.covers(Risk::Kind::data, copy->service)) continue;
     const std::string file = "nodes/" + std::to_string(copy->port) + "/disabled";
-    const Result<Secret> before = state.read(file);
+    const Result<Secret> before = state->read(file);
     if (!before && before.error().code() != Errc::not_found) return fail(before.error());
     const std::string others(before ? before->reveal() : "");
-    if (auto written = state.write(file, others + copy->service + '\n'); !written) return written;
+    if (auto written = state->write(file, others + copy->service + '\n'); !written) return written;
   }
   return {};
 }

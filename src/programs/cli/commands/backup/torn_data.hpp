@@ -6,14 +6,16 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "cli/commands/backup/contents.hpp"
 #include "cli/commands/backup/snapshot.hpp"
 #include "launcher/launch_request.hpp"
 #include "model/risk.hpp"
-#include "state/state_dir.hpp"
 
 namespace p2p::backup {
 
@@ -22,16 +24,21 @@ namespace p2p::backup {
 
 /// Call it after the data was copied, with the `file_time_ns` from before.
 [[nodiscard]] bool is_account_torn(const launcher::Request& service, std::int64_t since);
-/// The same for the services under the node's account. `torn_files` have changed while they were read.
+/// The same for the services under the node's account that have `copied` files. `torn_files` have changed while they were read.
 [[nodiscard]] std::set<std::string> torn_in_state(const Snapshot& snapshot,
+                                                  std::span<const SnapshotFile> copied,
                                                   const std::vector<std::string>& torn_files);
+
+/// nodes/PORT/data/NAME for a file in or below it, and otherwise empty.
+[[nodiscard]] std::filesystem::path data_folder_of_file(const std::string& name);
 
 /// The names of the services in `torn` for which `data` is not accepted.
 [[nodiscard]] std::set<std::string> unaccepted_services(const std::set<std::string>& torn,
                                                         const Acceptance& accepted);
 
-/// Disables those services in a state that is being restored, so that none starts on its torn data.
-[[nodiscard]] Result<void> disable_torn(const StateDir& state, const std::set<std::string>& torn,
+/// Disables those services in a state that is being restored, so that none starts on its torn data. An account that is restored
+/// although the backup has only a part of it becomes torn here.
+[[nodiscard]] Result<void> disable_torn(const std::filesystem::path& folder, Contents& contents,
                                         const Acceptance& accepted);
 
 }  // namespace p2p::backup

@@ -79,9 +79,7 @@ class TarWriter {
     if (auto top = header({.name = {}, .type = Entry::Type::folder, .mode = 0700, .modified = modified});
         !top)
       return top;
-    for (const SnapshotFile& each : snapshot.files)
-      if (auto added = add(each, snapshot.folder / each.entry.name); !added) return added;
-    written_.torn = torn_in_state(snapshot, written_.changed_files);
+    if (auto added = add_state(snapshot); !added) return added;
     for (const SnapshotFile& each : snapshot.files)
       if (each.entry.name.starts_with("stores/") && each.entry.name.ends_with(".json") &&
           each.bytes == converted_store && !whole_databases_.contains(database_of(each.entry)))
@@ -106,6 +104,18 @@ class TarWriter {
         return noted;
     if (libarchive.write_close(archive_.get()) != ARCHIVE_OK) return failure();
     return output_;
+  }
+
+  /// Each data folder is checked right after its last file, because later changes cannot tear it.
+  Result<void> add_state(const Snapshot& snapshot) {
+    const std::vector<SnapshotFile>& files = snapshot.files;
+    for (auto first = files.begin(), next = first; first != files.end(); first = next) {
+      const std::filesystem::path data = data_folder_of_file(first->entry.name);
+      for (; next != files.end() && data_folder_of_file(next->entry.name) == data; ++next)
+        if (auto added = add(*next, snapshot.folder / next->entry.name); !added) return added;
+      written_.torn.merge(torn_in_state(snapshot, {first, next}, written_.changed_files));
+    }
+    return {};
   }
 
   Result<void> add(const SnapshotFile& each, const std::string& source) {
