@@ -20,6 +20,9 @@ test('after Back, a command runs with the same directory, limit and machines', a
   }
   await page.go('run?nodes=web-2');
   assert.equal(await page.getByLabel('Command', { exact: true }).inputValue(), '', 'a link to other machines starts afresh');
+  await page.getByLabel('Command', { exact: true }).fill('pwd');
+  await page.go('run?nodes=web-1');
+  await until(async () => (await page.getByLabel('Command', { exact: true }).inputValue()) === '');
   await close(page);
 });
 

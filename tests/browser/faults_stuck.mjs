@@ -19,7 +19,7 @@ test('the download of the audit log has all matching records, with old and new v
   assert.match(file, /staging.* → .*production/);
   await page.getByRole('searchbox').fill('staging');
   await page.getByText('The filter covers only the 200 rows').waitFor();
-  await page.go('audit?action=cluster.title*');
+  await page.go('audit?action=title.*');
   await row(page, 'production').waitFor();
   assert.doesNotMatch(await downloaded(page, () => button(page, 'Download CSV').click()), /word-/);
   await checkLook(page, 'audit-download');

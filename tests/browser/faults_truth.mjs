@@ -1,5 +1,6 @@
 // A page says nothing that is untrue. dashboard_login.mjs covers tokens and users.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { test } from 'node:test';
@@ -104,6 +105,11 @@ test('a call that another machine has run is listed once', async () => {
   await page.go('traces');
   await row(page, 'probe/report').first().waitFor();
   assert.equal(await row(page, 'probe/report').count(), 1);
+  const { port } = (await api(page, 'GET', '/cluster/nodes')).nodes.find((node) => node.node_id === 'web-2');
+  execFileSync(process.env.P2P_ADMIN, ['call', '--coord', `127.0.0.1:${port}`, 'probe.noted', '--node', 'web-2']);
+  await button(page, 'Refresh').click();
+  await row(page, 'probe/noted').getByRole('link').click();
+  await page.locator('.waterfall').getByText('probe/noted').waitFor();
   await close(page);
 });
 

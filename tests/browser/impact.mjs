@@ -63,7 +63,7 @@ test('a risk that the plan did not have is asked about again, even after a doubl
   await closeAfterRefusals(page);
 });
 
-test('a secret of another service is overwritten only with its risk', async () => {
+test('a secret of another service is never overwritten', async () => {
   const page = await open('run');
   await api(page, 'POST', '/vars', { set: [{ name: 'PASSWORD', value: 'that of billing' }], nodes: ['ctl'], for: ['billing'], healthy_for_ms: 0 });
   while ((await read(page, '/vars')).change.status === 'running') await page.waitForTimeout(200);
@@ -71,11 +71,9 @@ test('a secret of another service is overwritten only with its risk', async () =
   await button(page, 'Add a variable').click();
   for (const [name, text] of Object.entries({ Name: 'PASSWORD', Nodes: 'ctl', Value: 'that of greeter' })) await page.locator('form').getByRole('textbox', { name }).fill(text);
   await button(page, 'Review').click();
-  await risks(page).getByText(/Loss of data: .*billing/).waitFor();
+  await page.getByRole('alert').getByText(/secret of billing.*another name/).waitFor();
   await checkLook(page, 'secret-risk');
   assert.deepEqual((await read(page, '/vars')).vars[0].for, ['billing']);
-  await button(page.getByRole('dialog'), 'Save anyway').click();
-  await page.getByText('The change of PASSWORD was applied').waitFor();
   await closeAfterRefusals(page);
 });
 

@@ -101,6 +101,7 @@ test('it reconnects without losing keys, survives a reload, and ends when the us
   await shown(page, 'same0').waitFor();
 
   await page.getByRole('link', { name: 'Summary' }).click();
+  await button(page.getByRole('dialog'), 'Close the shell and leave').click();
   const ended = () => page.evaluate(() => fetch('/cluster/audit?action=shell.end').then((response) => response.json()));
   let record;
   for (let tries = 0; !record && tries < 300; tries++, await page.waitForTimeout(200)) record = (await ended()).audit.find(({ params }) => params.id === id);

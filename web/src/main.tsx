@@ -43,7 +43,7 @@ import { Dialog, Question } from './parts/dialog.tsx';
 import { Icon } from './parts/icon.tsx';
 import { Empty } from './parts/problem.tsx';
 import { problems, type Trouble } from './problems/problems.ts';
-import { link, parameter, route, setParameters } from './base/route.ts';
+import { link, parameter, route, setParameters, visit } from './base/route.ts';
 import { begin, session } from './access/session.ts';
 import { callbackPath } from './access/sso.ts';
 import { chosenLanguage, language, texts } from './base/texts.ts';
@@ -85,22 +85,23 @@ const hrefOf = (page: string) => link(page === 'overview' ? [] : [page]);
 
 function Page() {
   const [page = 'overview', name, method] = route.value.parts;
+  const form = visit.value; // a form starts anew, so that its fields never meet the parameters of another address
   switch (page) {
     case 'overview': return <Overview />;
     case 'nodes': return name ? <NodePage key={name} id={name} tab={method ?? ''} /> : <Nodes />;
-    case 'services': return method ? <MethodPage key={`${name}/${method}`} service={name!} name={method} /> : name ? <ServicePage key={name} name={name} /> : <Services />;
+    case 'services': return method ? <MethodPage key={form} service={name!} name={method} /> : name ? <ServicePage key={name} name={name} /> : <Services />;
     case 'pages': return <ServiceFrame key={name} service={name ?? ''} />;
     case 'jobs': return name ? <JobPage key={name} id={name} /> : <JobsPage />;
     case 'notifications': return <Notifications />;
-    case 'run': return name ? <JobPage key={name} id={name} /> : <Run />;
-    case 'runbooks': return name ? <RunbookPage key={name} name={name} /> : <Runbooks />;
+    case 'run': return name ? <JobPage key={name} id={name} /> : <Run key={form} />;
+    case 'runbooks': return name ? <RunbookPage key={form} name={name} /> : <Runbooks />;
     case 'units': return name ? <UnitPage key={name} name={name} /> : <Units />;
-    case 'patch': return <Patch />;
-    case 'reboot': return <Reboot />;
+    case 'patch': return <Patch key={form} />;
+    case 'reboot': return <Reboot key={form} />;
     case 'deployments': return name ? <DeploymentPage key={name} service={name} /> : <Deployments />;
     case 'shell': return <NodePage key={name} id={name ?? ''} tab="shell" />;
     case 'recordings': return <RecordingPage key={`${name}/${method}`} node={name ?? ''} id={method ?? ''} />;
-    case 'broadcast': return <Broadcast />;
+    case 'broadcast': return <Broadcast key={form} />;
     case 'audit': return <Audit />;
     case 'logs': return <Logs />;
     case 'traces': return name ? <TracePage key={name} id={name} /> : <Traces />;

@@ -140,10 +140,10 @@ Result<void> check_var_services(const VarRequest& request, const VarEntry& entry
   std::erase_if(omitted, [&entry](const std::string& service) { return entry.is_for(service); });
   if (omitted.empty()) return {};
   if (old.is_secret && !request.keeps(entry.name)) {
-    risks.push_back({Risk::Kind::data, entry.name,
-                     fmt::format("{} is a secret of {}, which --for omits, and would be overwritten (another "
-                                 "name would leave it alone)",
-                                 old.key(), names_text(omitted))});
+    risks.push_back(
+        {Risk::Kind::data, entry.name,
+         fmt::format("{} is a secret of {}, and would be overwritten; another name would leave it alone",
+                     old.key(), names_text(omitted))});
     return {};
   }
   if (request.is_forced || request.replaces_services) return {};

@@ -21,9 +21,9 @@ export interface Token {
 export const accessToken = ({ id, subject, role, scopes, expires, issued_by: by, node }: Schemas['AccessToken']): Token =>
   ({ kind: 'access', id, subject, rights: [role, ...scopes].join(' '), until: expires, by, node });
 
-/** Whether any node has a record of such an access token, even a revoked one. */
-export async function isRecorded(filter: { id: string } | { subject: string }): Promise<boolean> {
-  return (await getAll<Schemas['listAccessTokens']>(`/admin/tokens?${query({ ...filter, all: '1' })}`, 'tokens')).tokens.length > 0;
+/** Whether any node has a record of such an access token, even a revoked one. A failure must not prevent its revocation. */
+export function isRecorded(filter: { id: string } | { subject: string }): Promise<boolean> {
+  return getAll<Schemas['listAccessTokens']>(`/admin/tokens?${query({ ...filter, all: '1' })}`, 'tokens').then(({ tokens }) => tokens.length > 0, () => false);
 }
 
 export function otherTokens(users: User[], enrolments: Enrolment[]): Token[] {

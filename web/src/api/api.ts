@@ -104,14 +104,22 @@ export async function post<T>(path: string, body: unknown = {}, options?: Option
   return (await send('POST', path, body, options)).json().catch(explainCut);
 }
 
+/** The accounts of the nodes for two pages of one list. A node that either page lacks stays missing. */
+export function mergedNodes<Account extends { node_id: string; outcome: string }>(first: Account[], second: Account[]): Account[] {
+  const nodes = new Map(first.map((node) => [node.node_id, node]));
+  for (const node of second) if ((nodes.get(node.node_id)?.outcome ?? 'ok') === 'ok') nodes.set(node.node_id, { ...nodes.get(node.node_id), ...node });
+  return [...nodes.values()];
+}
+
 /** A list with the rows of all its pages in `member`. */
 export async function getAll<T>(path: string, member: keyof T, options?: Options): Promise<T> {
-  type Page = T & { next_cursor?: string | null };
+  type Page = T & { next_cursor?: string | null; nodes?: { node_id: string; outcome: string }[] };
   const first = `${path}${path.includes('?') ? '&' : '?'}limit=1000`;
   const all = await get<Page>(first, options);
   for (let cursor = all.next_cursor; cursor; ) {
     const page = await get<Page>(`${first}&${query({ cursor })}`, options);
     (all[member] as unknown[]).push(...(page[member] as unknown[]));
+    if (member !== 'nodes' && all.nodes && page.nodes) Object.assign(all, { nodes: mergedNodes(all.nodes, page.nodes) });
     cursor = page.next_cursor;
   }
   return all;

@@ -1,9 +1,12 @@
 // Where in the page one is: #/nodes/web-1?sort=-cpu. Everything that changes what is seen is in the address, so that a
 // link shows the same.
-import { computed, signal } from '@preact/signals';
+import { batch, computed, signal } from '@preact/signals';
 
 const hash = signal(location.hash);
 const placeOf = (address: string) => address.split('?')[0];
+
+/** Changes whenever the user goes to an address, but not when a page changes its own parameters. */
+export const visit = signal(0);
 
 /** While it is set, the page stays, and this gets the function that leaves it. */
 let onLeaving: ((leave: () => void) => void) | null = null;
@@ -11,7 +14,10 @@ let onLeaving: ((leave: () => void) => void) | null = null;
 addEventListener('hashchange', () => {
   const wanted = location.hash;
   if (!onLeaving || placeOf(wanted) === placeOf(hash.peek())) {
-    hash.value = wanted;
+    batch(() => {
+      hash.value = wanted;
+      visit.value += 1;
+    });
     return;
   }
   history.pushState(null, '', hash.peek());

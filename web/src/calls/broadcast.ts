@@ -1,5 +1,5 @@
 // One method on many nodes: a row for each from the start, filled as the nodes answer.
-import { getExact, type Json, lines, noResponse, path, post, type Problem, type Schemas, send, unlessSilent } from '../api/api.ts';
+import { getExact, isRefusal, type Json, lines, noResponse, path, post, type Problem, type Schemas, send, unlessSilent } from '../api/api.ts';
 import type { Parameters } from './call.ts';
 import { jsonText } from '../api/exact_json.ts';
 
@@ -37,28 +37,35 @@ export async function broadcast(order: Order, update: (row: Row) => void, signal
     ...(order.batch ? { batch: numberOr(order.batch) } : {}),
     ...(order.maxFailures ? { max_failures: numberOr(order.maxFailures) } : {}),
   };
-  return unlessSilent(async (watched, heard) => {
+  let detached = '';
+  const streamed = unlessSilent(async (watched, heard) => {
     const response = await send('POST', '/admin/broadcast', body, { signal: watched, headers: { Accept: 'application/x-ndjson' } });
     for await (const line of lines(response, order.exact, heard)) {
       const row = line as Record<string, Json>;
       if (typeof row['node_id'] === 'string') update(rowOf(row));
-      else if (row['start']) order.onDetached?.(String((row['start'] as Record<string, Json>)['broadcast_id']));
+      else if (row['start']) order.onDetached?.((detached = String((row['start'] as Record<string, Json>)['broadcast_id'])));
       else if (row['summary']) return (row['summary'] as { away?: string[] }).away ?? [];
     }
     throw noResponse();
   }, signal);
+  return streamed.catch((error: unknown) => (detached && !signal.aborted ? followBroadcast(detached, update, signal) : Promise.reject(error)));
 }
 
 const pollPause = 1000;
+const mostFailedPolls = 5;
 
 /** As `broadcast`, for one that is detached, and has begun earlier. */
 export async function followBroadcast(id: string, update: (row: Row) => void, signal: AbortSignal): Promise<string[]> {
-  for (;;) {
-    const { results, unfinished = [], running, away = [] } = await getExact<Schemas['Broadcast']>(path`/admin/broadcast/${id}`, { signal });
-    for (const node of unfinished) update({ node, outcome: 'calling' });
-    for (const row of results) update(rowOf(row as Record<string, Json>));
-    if (!running) return away;
-    await new Promise((resolve) => setTimeout(resolve, pollPause));
+  for (let failures = 0; ; await new Promise((resolve) => setTimeout(resolve, pollPause))) {
+    try {
+      const { results, unfinished = [], running, away = [] } = await unlessSilent((watched) => getExact<Schemas['Broadcast']>(path`/admin/broadcast/${id}`, { signal: watched }), signal);
+      for (const node of unfinished) update({ node, outcome: 'calling' });
+      for (const row of results) update(rowOf(row as Record<string, Json>));
+      if (!running) return away;
+      failures = 0;
+    } catch (error) {
+      if (signal.aborted || isRefusal(error) || ++failures === mostFailedPolls) throw error;
+    }
   }
 }
 

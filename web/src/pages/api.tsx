@@ -5,9 +5,10 @@ import { explainCut, type Json, send } from '../api/api.ts';
 import { jsonText, parseExact } from '../api/exact_json.ts';
 import type { Schema } from '../api/model.ts';
 import { acceptMember, planWithRisks } from '../api/risks.ts';
+import type { Parameters } from '../calls/call.ts';
 import { useAction } from '../parts/action.ts';
 import { ask } from '../parts/dialog.tsx';
-import { Field } from '../parts/form.tsx';
+import { Field, shownParameters } from '../parts/form.tsx';
 import { Incomplete } from '../parts/incomplete.tsx';
 import { useDocument } from '../parts/loaded.ts';
 import { Empty, ProblemBox } from '../parts/problem.tsx';
@@ -130,11 +131,14 @@ function Trial({ entry: { verb, path, operation }, description }: { entry: Entry
   const inBody = (name: string) => !inQuery(name) && bodySchema?.properties?.[name] !== undefined;
   const filled = path.replace(/\{([^}]+)\}/g, (_, name: string) => encodeURIComponent(String(values[name] ?? '')));
   /** `more` goes into the query or the body, wherever this route takes it. */
-  const request = (more: Record<string, Json>, signal?: AbortSignal) => {
+  const targetWith = (more: Record<string, Json>) => {
     const query = new URLSearchParams(Object.entries({ ...values, ...more }).filter(([name, value]) => inQuery(name) && value !== undefined).map(([name, value]) => [name, String(value)]));
+    return query.size ? `${filled}?${query}` : filled;
+  };
+  const request = (more: Record<string, Json>, signal?: AbortSignal) => {
     const members = Object.entries(more).filter(([name]) => inBody(name));
     const sent = members.length > 0 ? { ...(body as object), ...Object.fromEntries(members) } : body;
-    return send(verb, query.size ? `${filled}?${query}` : filled, verb === 'GET' ? undefined : sent, signal ? { signal } : {});
+    return send(verb, targetWith(more), verb === 'GET' ? undefined : sent, signal ? { signal } : {});
   };
   const start = async (accept: string[]) => {
     reading.abort();
@@ -149,7 +153,8 @@ function Trial({ entry: { verb, path, operation }, description }: { entry: Entry
     const hasDryRun = inQuery('dry_run') || inBody('dry_run');
     const planned = hasDryRun ? await planWithRisks(async (accept) => parseExact(await (await request({ ...acceptMember(accept), dry_run: true })).text())) : null;
     const details = planned && <details open><summary>{t('plan')}</summary><pre tabIndex={0}>{jsonText(planned.plan, 2)}</pre></details>;
-    ask({ title: t('send'), effect: t('effect'), lead: <p><code class="wrap">{verb} {filled}</code></p>, danger: verb === 'DELETE', risks: planned?.risks ?? [], details, nodes: [], command: '', run: (_, accept) => start(accept) });
+    const lead = <><p><code class="wrap">{verb} {targetWith({})}</code></p>{body !== undefined && <pre tabIndex={0}>{jsonText(shownParameters(body as Parameters, bodySchema), 2)}</pre>}</>;
+    ask({ title: t('send'), effect: t('effect'), lead, danger: verb === 'DELETE', risks: planned?.risks ?? [], details, nodes: [], command: '', run: (_, accept) => start(accept) });
   };
   const error = action.error ?? cut;
   return (

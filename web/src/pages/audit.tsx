@@ -1,6 +1,6 @@
 // Who did what, where and when, on all nodes. Each look is recorded as well, so the list is asked for only on request.
 import { Download } from 'lucide';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { getExact } from '../api/api.ts';
 import { withZone } from '../base/typed_time.ts';
@@ -55,7 +55,7 @@ export function Audit() {
 function Details({ entry }: { entry: AuditEntry }) {
   const recording = recordingOf(entry);
   if (recording) return may('admin') && <a href={link(['recordings', entry.object, recording])}>{t('replay')}</a>;
-  return entry.action === 'rpc' && entry.trace_id ? <a href={link(['traces', entry.trace_id])}>{t('trace')}</a> : null;
+  return entry.action === 'rpc' && entry.trace_id ? <a href={link(['traces', entry.trace_id], { node: entry.node })}>{t('trace')}</a> : null;
 }
 
 /** The machines whose records the user's rules open; null if that is all of them. */
@@ -92,23 +92,23 @@ function Viewer() {
   const asked = { ...given, node: given.node || (own?.join(',') ?? ''), since: withZone(given.since), until: withZone(given.until, true) };
   const chosen = new URLSearchParams(Object.entries(asked).filter(([, value]) => value)).toString();
 
-  const load = (before: AuditEntry[], cursor: string, signal?: AbortSignal) =>
-    getExact<AuditList>(`/cluster/audit?limit=${pageSize}&${chosen}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`, signal ? { signal } : {}).then(
+  const stop = useMemo(() => new AbortController(), [chosen, times]);
+  const load = (before: AuditEntry[], cursor: string) =>
+    getExact<AuditList>(`/cluster/audit?limit=${pageSize}&${chosen}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`, { signal: stop.signal }).then(
       (list) => {
         setLast(list);
         setEntries([...before, ...list.audit]);
         setError(null);
       },
-      (problem: unknown) => !signal?.aborted && setError(problem),
+      (problem: unknown) => !stop.signal.aborted && setError(problem),
     );
   useEffect(() => {
-    const stop = new AbortController();
     setTyped(given); // after Back, the fields must be those of the records
     setEntries(null);
     setLast(null);
-    load([], '', stop.signal);
+    load([], '');
     return () => stop.abort();
-  }, [chosen, times]);
+  }, [stop]);
 
   const outcomeOf = (entry: AuditEntry) => [entry.decision === 'deny' ? `${t('denied')}: ${entry.outcome}` : entry.outcome, entry.state === 'unknown' && t('unknown'), entry.count && t('times', { n: entry.count })].filter(Boolean).join(', ');
   const columns: Column<AuditEntry>[] = [

@@ -11,8 +11,7 @@ import type { Method } from '../api/model.ts';
 import { useAction } from '../parts/action.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
-import { useDraft } from '../parts/draft.ts';
-import { Fields, givenParameters, SecretSwitch, shownParameters } from '../parts/form.tsx';
+import { Fields, SecretSwitch, shownParameters, useParameters } from '../parts/form.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { useDocument, useExactDocument } from '../parts/loaded.ts';
 import { Names } from '../parts/names.tsx';
@@ -68,39 +67,47 @@ export function Broadcast() {
   );
 }
 
-/** The results of one broadcast and its retries. The address has its id, so that they return after a reload. */
+/** The results of one broadcast and its retries. The address has their ids, so that they return after a reload. */
 function useResults() {
   const [rows, setRows] = useState<Row[]>([]);
   const [away, setAway] = useState<string[]>([]);
   const action = useAction();
   const [page] = useState(() => new AbortController());
   const update = (row: Row) => setRows((before) => [...before.filter((one) => one.node !== row.node), row]);
-  const read = (work: () => Promise<string[]>) => action.run(async () => {
+  const read = (work: () => Promise<string[]>, earlier = '') => action.run(async () => {
     let unanswered = 'unknown'; // the call may have run
     setAway([]);
     try {
       setAway(await work());
     } catch (problem) {
-      if (isRefusal(problem) && !parameter('id')) unanswered = 'skipped';
+      if (isRefusal(problem) && parameter('id') === earlier) unanswered = 'skipped';
       throw problem;
     } finally {
       setRows((before) => before.map((row) => (row.outcome === 'calling' ? { ...row, outcome: unanswered } : row)));
     }
   });
-  const start = (order: Order, isRetry: boolean) => read(() => {
-    if (!isRetry) setRows([]);
-    setParameters({ id: '' });
-    return broadcast({ ...order, onDetached: (id) => setParameters({ id }) }, update, page.signal);
-  });
+  const start = (order: Order, isRetry: boolean) => {
+    const earlier = isRetry ? parameter('id') : '';
+    return read(() => {
+      if (!isRetry) setRows([]);
+      setParameters({ id: earlier });
+      return broadcast({ ...order, onDetached: (id) => setParameters({ id: earlier ? `${earlier},${id}` : id }) }, update, page.signal);
+    }, earlier);
+  };
+  const followAll = async () => {
+    let lastAway: string[] = [];
+    for (const id of parameter('id').split(',')) lastAway = await followBroadcast(id, update, page.signal);
+    return lastAway;
+  };
   useEffect(() => {
-    if (parameter('id')) void read(() => followBroadcast(parameter('id'), update, page.signal));
+    if (parameter('id')) void read(followAll);
     return () => page.abort();
   }, []);
   return { rows, away, start, isRunning: action.isBusy, error: action.error };
 }
 
 function Sender({ method }: { method: Method }) {
-  const [{ params }, change] = useDraft(`broadcast/${method.method}`, { params: givenParameters(method.params_schema) });
+  const [params, setParams] = useParameters(`broadcast/${method.method}`, method.params_schema);
   const { rows, away, start, isRunning, error } = useResults();
   /** A retry repeats this, whatever the form holds by now. */
   const [sent, setSent] = useState<{ order: Order; command: string } | null>(null);
@@ -122,14 +129,14 @@ function Sender({ method }: { method: Method }) {
     if (method.role !== 'admin') return run();
     ask({ title: t('run', { n: chosen.length }), effect: t('effect', { method: name }), nodes: chosen, command, run });
   };
-  const id = parameter('id');
+  const id = parameter('id').split(',').at(-1)!;
   const failed = rows.filter((row) => !['ok', 'calling', 'unknown'].includes(row.outcome)).map((row) => row.node);
   return (
     <>
       <p><Sentence text={method.description} /></p>
       {machines?.size === 0 && <p class="note warn">{t('role', { role: method.role })}</p>}
       <form class="call" onSubmit={action.submit(propose)}>
-        {method.params_schema && <Fields schema={method.params_schema} value={params} change={(value) => change({ params: (value ?? {}) as Parameters })} pointer="" errors={rows.find((row) => row.problem?.errors)?.problem?.errors ?? []} />}
+        {method.params_schema && <Fields schema={method.params_schema} value={params} change={(value) => setParams((value ?? {}) as Parameters)} pointer="" errors={rows.find((row) => row.problem?.errors)?.problem?.errors ?? []} />}
         <SecretSwitch params={params} schema={method.params_schema} />
         <TargetPicker targets={targets} most={64} />
         <div class="row">

@@ -84,7 +84,10 @@ function Viewer() {
   };
   const command = ['p2p_admin logs -f', `--level ${filter.level}`, ...optionsOf('node', search.node), ...optionsOf('logger', search.logger), filter.text && `--grep ${quoted(filter.text)}`].filter(Boolean).join(' ');
   const asText = (line: Entry) => `${line.timestamp} ${line.level} ${line.node} ${line.logger} ${line.message}`;
-  const save = () => saving.run(async () => download('p2p_admin.log', 'text/plain', (await wholeLog(search)).logs.map(asText).join('\n')));
+  const save = () => saving.run(async () => {
+    const { logs, nodes: asked } = await wholeLog(search);
+    download(asked.every((node) => node.outcome === 'ok') ? 'p2p_admin.log' : 'p2p_admin-incomplete.log', 'text/plain', logs.map(asText).join('\n'));
+  });
   return (
     <>
       <div class="row filters">
@@ -121,7 +124,7 @@ export function Line({ line }: { line: Entry }) {
     <div class={`line ${line.level.toLowerCase()}`}>
       <time dateTime={line.timestamp} title={dateAndTime(line.timestamp)}>{clockOrDate(line.timestamp)}</time> <b>{line.level}</b>{' '}
       <a href={link(['nodes', line.node])}>{line.node}</a> <i>{line.logger}</i> {line.message}{' '}
-      {line.trace_id && <a href={link(['traces', line.trace_id])}>{t('trace')}</a>}
+      {line.trace_id && <a href={link(['traces', line.trace_id], { node: line.node })}>{t('trace')}</a>}
     </div>
   );
 }

@@ -10,8 +10,7 @@ import type { Method } from '../api/model.ts';
 import { type PastCall, rememberCall } from '../calls/own_calls.ts';
 import { useAction } from '../parts/action.ts';
 import { CommandLine, Copy } from '../parts/copy.tsx';
-import { useDraft } from '../parts/draft.ts';
-import { Fields, givenParameters, JsonInput, maskClass, SecretSwitch, shownParameters } from '../parts/form.tsx';
+import { Fields, JsonInput, maskClass, SecretSwitch, shownParameters, useParameters } from '../parts/form.tsx';
 import { Back } from '../parts/icon.tsx';
 import { Incomplete } from '../parts/incomplete.tsx';
 import { useExactDocument } from '../parts/loaded.ts';
@@ -63,8 +62,7 @@ export function MethodPage({ service, name }: { service: string; name: string })
 }
 
 function Caller({ method }: { method: Method }) {
-  const [{ params }, change] = useDraft(`methods/${method.method}`, { params: givenParameters(method.params_schema) });
-  const setParams = (value: Parameters) => change({ params: value });
+  const [params, setParams] = useParameters(`methods/${method.method}`, method.params_schema);
   const [asJson, setAsJson] = useState(false);
   const [taken, setTaken] = useState(0); // counts the past calls that have filled the form
   const [progress, setProgress] = useState<{ value: number; text: string } | null>(null);

@@ -9,6 +9,7 @@ import { useDraft } from '../parts/draft.ts';
 import { FactValue } from '../parts/fact.tsx';
 import { format } from '../parts/formats.ts';
 import { WarningIcon } from '../parts/icon.tsx';
+import { Incomplete } from '../parts/incomplete.tsx';
 import { confirmPlan, noRestartOptions, openJob, restartOptions, Switch } from '../parts/job_plan.tsx';
 import { useEvery, useList } from '../parts/loaded.ts';
 import { Names } from '../parts/names.tsx';
@@ -29,6 +30,7 @@ const t = texts({
     effect: 'Each machine refreshes its package lists and installs the updates, except for held packages and p2p-admin. The job continues if you close this page.', reboots: 'Machines that need a reboot will be rebooted.',
     machine: 'Machine', count: 'Waiting', security: 'Security', age: 'Age of the lists', pending: 'Needs a reboot', packages: 'Packages, security updates first', fresh: 'under 1 h',
     unknown: 'Not known: the machine has no apt or dnf, or has not reported its updates.',
+    chosen: 'Only the machines that are selected below are shown: {n} of {total}.',
   },
   ru: {
     title: 'Обновления', role: 'Для установки обновлений нужна роль admin.', install: 'Установка обновлений', plan: 'Показать план', preview: 'Показать, что будет установлено', onlySecurity: 'Только обновления безопасности', reboot: 'Перезагрузить, где нужно',
@@ -36,6 +38,7 @@ const t = texts({
     effect: 'Каждая машина обновляет списки пакетов и устанавливает обновления, кроме зафиксированных пакетов и p2p-admin. Задание продолжается и без этой страницы.', reboots: 'Машины, которым нужна перезагрузка, будут перезагружены.',
     machine: 'Машина', count: 'Ожидают', security: 'Безопасность', age: 'Возраст списков', pending: 'Нужна перезагрузка', packages: 'Пакеты, сначала обновления безопасности', fresh: 'менее 1 ч',
     unknown: 'Нет данных: на машине нет apt и dnf, или она не сообщила об обновлениях.',
+    chosen: 'Показаны только выбранные ниже машины: {n} из {total}.',
   },
 });
 
@@ -44,7 +47,7 @@ export function Patch() {
   return (
     <>
       <h1>{t('title')}</h1>
-      <WaitingUpdates among={new Set(targets.nodes)} />
+      <WaitingUpdates targets={targets} />
       <section>
         <h2>{t('install')}</h2>
         {may('admin') ? <PatchForm targets={targets} /> : <p class="note warn">{t('role')}</p>}
@@ -63,9 +66,10 @@ function listAge({ facts }: MachineFacts) {
   return hours > oldListHours ? <span class="warn"><WarningIcon /> {text}</span> : text;
 }
 
-function WaitingUpdates({ among }: { among: Set<string> }) {
+function WaitingUpdates({ targets: { nodes: among, isNamed } }: { targets: Targets }) {
   const { data, error, refresh } = useList<Schemas['listFacts']>(factsPath(['updates.*', 'reboot.pending']), 'machines');
   useEvery(30_000, refresh);
+  const rows = data?.machines.filter((one) => among.includes(one.node_id)) ?? [];
   const fact = (id: string, title: string): Column<MachineFacts> => ({ id, title, value: (one) => plainFact(one.facts[id]), cell: (one) => <FactValue machine={one} name={id} />, numeric: true });
   const whyUnknown = (one: MachineFacts) => <span class="mute"><Sentence text={one.error ?? one.errors?.['updates'] ?? t('unknown')} /></span>;
   const columns: Column<MachineFacts>[] = [
@@ -79,7 +83,8 @@ function WaitingUpdates({ among }: { among: Set<string> }) {
   return (
     <>
       {error !== null && <ProblemBox error={error} />}
-      {data && <Table label={t('title')} rows={data.machines.filter((one) => among.has(one.node_id))} columns={columns} id={(one) => one.node_id} most={15} file="updates" />}
+      {data && isNamed && rows.length < data.machines.length && <Incomplete>{t('chosen', { n: rows.length, total: data.machines.length })}</Incomplete>}
+      {data && <Table label={t('title')} rows={rows} columns={columns} id={(one) => one.node_id} most={15} file="updates" />}
     </>
   );
 }

@@ -53,6 +53,8 @@ async function review(wanted: Wanted, service: string, onStarted: () => void): P
   if (!wanted.nodes && !wanted.labels) throw new Error(t('where'));
   const body = { for: [service], ...wanted };
   const { plan, risks } = await planWithRisks((accept) => post<Change>('/vars', { ...body, ...acceptMember(accept), dry_run: true }));
+  const loss = risks.find((risk) => risk.kind === 'data'); // of another service's secret
+  if (loss) throw new Error(loss.text);
   const entry = plan.vars[0]!;
   const set = wanted.set?.[0];
   const words = set ? `set ${quoted(set.secret ? set.name : `${set.name}=${set.value}`)} --for ${service}` : wanted.keep ? `move ${entry.name} --for ${body.for.join(',')} --force` : `rm ${entry.name}`;

@@ -31,7 +31,7 @@ const t = texts({
     joinEffect: 'The token {name} can no longer be used. Machines and users that have already used it keep their access.', done: '{name} was revoked.',
     about: 'Nodes do not store access tokens. The ones listed here were found in the audit logs. Logins of browsers are listed under Devices.', claim: 'invitation',
     userDone: 'The tokens of {name} were revoked.', unsure: 'Nothing is known to have ended.',
-    unknownId: 'No token with the id {name} is known. Check its spelling. If there is one, it is refused from now on.',
+    unknownId: 'No node that responds knows a token with the id {name}. Check its spelling. If there is one, it is refused from now on.',
     unknownUser: 'There is no user {name}, and no token of that name is known. Check its spelling.',
   },
   ru: {
@@ -45,7 +45,7 @@ const t = texts({
     joinEffect: 'Токен {name} станет недействительным. Машины и пользователи, которые уже им воспользовались, сохранят доступ.', done: '{name}: отозвано.',
     about: 'Узлы не хранят токены доступа. Перечисленные здесь найдены в журналах аудита. Входы из браузеров показаны в разделе устройств.', claim: 'приглашение',
     userDone: 'Токены {name} отозваны.', unsure: 'Неизвестно, было ли что-то отозвано.',
-    unknownId: 'Токен с идентификатором {name} неизвестен. Проверьте написание. Если он существует, он больше не принимается.',
+    unknownId: 'Ни один из ответивших узлов не знает токена с идентификатором {name}. Проверьте написание. Если он существует, он больше не принимается.',
     unknownUser: 'Пользователя {name} нет, и токены с таким именем неизвестны. Проверьте написание.',
   },
 });

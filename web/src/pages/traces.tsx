@@ -1,5 +1,5 @@
 // The last calls of all nodes, and one of them with all that it called.
-import { path, type Schemas } from '../api/api.ts';
+import { path, query, type Schemas } from '../api/api.ts';
 import { CommandLine } from '../parts/copy.tsx';
 import { Back } from '../parts/icon.tsx';
 import { Incomplete, Missing, Reasons } from '../parts/incomplete.tsx';
@@ -31,7 +31,7 @@ export function Traces() {
   const chosen = (parameter('calls') || 'all') as keyof typeof filters;
   const list = useDocument<Schemas['listClusterTraces']>(`/cluster/traces?limit=500&${filters[chosen]}`);
   const columns: Column<Span>[] = [
-    { id: 'when', title: t('when'), value: (s) => s.started_at, cell: (s) => <a href={link(['traces', s.trace_id])}>{clockOrDate(s.started_at)}</a> },
+    { id: 'when', title: t('when'), value: (s) => s.started_at, cell: (s) => <a href={link(['traces', s.trace_id], { node: s.node_id })}>{clockOrDate(s.started_at)}</a> },
     { id: 'method', title: t('method'), value: (s) => s.method },
     { id: 'outcome', title: t('outcome'), value: (s) => s.outcome, cell: (s) => <Status of={s.outcome} /> },
     { id: 'time', title: t('time'), value: (s) => s.duration_ms, cell: (s) => duration(s.duration_ms / 1000), numeric: true },
@@ -57,7 +57,7 @@ export function Traces() {
 }
 
 export function TracePage({ id }: { id: string }) {
-  const trace = useDocument<Schemas['getTrace']>(path`/traces/${id}`);
+  const trace = useDocument<Schemas['getTrace']>(`${path`/traces/${id}`}?${query({ node: parameter('node') })}`);
   const rows = placed(trace.data?.spans ?? []);
   return (
     <>

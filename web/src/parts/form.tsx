@@ -7,8 +7,9 @@ import type { Parameters } from '../calls/call.ts';
 import { jsonText, parseExact, parseNumber } from '../api/exact_json.ts';
 import { forgetAtLogout } from '../cluster/live.ts';
 import type { Schema } from '../api/model.ts';
+import { useDraft } from './draft.ts';
 import { Sentence } from './sentence.tsx';
-import { parameter } from '../base/route.ts';
+import { parameter, setParameters } from '../base/route.ts';
 import { kindOf, typeText, withObjects } from '../calls/schema.ts';
 import { hasSecrets, isSecret, withMaskedSecrets } from '../calls/secrets.ts';
 import { texts } from '../base/texts.ts';
@@ -25,12 +26,22 @@ const t = texts({
 });
 
 /** What a form starts with. Parameters in the address come from links, such as "call on many nodes". */
-export function givenParameters(schema: Schema = {}): Parameters {
+function givenParameters(schema: Schema = {}): Parameters {
   try {
     return withObjects(schema, parseExact(parameter('params') || '{}') as Parameters);
   } catch {
     return withObjects(schema, {});
   }
+}
+
+/** The parameters of a method's form. An edit takes the link's out of the address, so that a reload does not bring them back. */
+export function useParameters(draft: string, schema: Schema | undefined): [Parameters, (params: Parameters) => void] {
+  const [{ params }, change] = useDraft(draft, { params: givenParameters(schema) });
+  const edit = (edited: Parameters) => {
+    setParameters({ params: '' });
+    change({ params: edited });
+  };
+  return [params, edit];
 }
 
 const showsSecrets = signal(false);

@@ -14,7 +14,8 @@ const t = texts({
 
 export function ProblemBox({ error }: { error: unknown }) {
   const problem: Problem = error instanceof ApiError ? error.problem : { title: t('failed'), status: 0, detail: error instanceof Error ? error.message : String(error) };
-  const [detail, hint] = [problem.detail, problem.hint].map((text = '') => withoutFlagAdvice(text));
+  const isRefusalOfNode = ['invalid_params', 'invalid_request', 'conflict'].includes(problem.code ?? ''); // other texts may be a program's output
+  const [detail, hint] = [problem.detail, problem.hint].map((text = '') => (isRefusalOfNode ? withoutFlagAdvice(text) : text));
   const meaning = language() === 'ru' && russianErrors[problem.code ?? ''];
   return (
     <div class="note bad" role="alert">

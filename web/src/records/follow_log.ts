@@ -1,7 +1,7 @@
 // The lines of the cluster's log that match a filter, and those that follow. The nodes search, so a match may be older than the lines that were shown.
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { get, getAll, isRefusal, lines as rowsOf, query, type Schemas, send, unlessSilent } from '../api/api.ts';
+import { get, getAll, isRefusal, lines as rowsOf, mergedNodes, query, type Schemas, send, unlessSilent } from '../api/api.ts';
 import type { Account, LogLine } from '../api/model.ts';
 
 export type Entry = LogLine & { dropped?: number };
@@ -115,7 +115,7 @@ export function useLog(filter: Record<string, string | string[]>, follows: boole
   const showEarlier = () =>
     void get<Page>(`${target}&${query({ limit: String(page), cursor: log.cursor ?? '' })}`).then((more) => {
       if (latest.current.target !== target) return;
-      setLog((before) => (before.cursor === log.cursor ? { ...before, lines: [...more.logs, ...(before.lines ?? [])], cursor: more.next_cursor, nodes: more.nodes } : before));
+      setLog((before) => (before.cursor === log.cursor ? { ...before, lines: [...more.logs, ...(before.lines ?? [])], cursor: more.next_cursor, nodes: mergedNodes(before.nodes, more.nodes) } : before));
     }, fail);
   return { ...log, showEarlier };
 }

@@ -29,8 +29,9 @@ std::optional<Value> issued_token_row(const ApiContext& api, const Value& record
   if (record["action"] != Value("token.issue") || record["outcome"] != Value("ok") || !expires ||
       *expires <= api.clock.wall())
     return std::nullopt;
-  const bool has_lost_key =
-      params["kid"].is_string() && api.authenticator.keys().find(params["kid"].as_string()) == nullptr;
+  // Another node may know a key that has not arrived here yet.
+  const bool has_lost_key = record["node"] == Value(api.runner.node_id()) && params["kid"].is_string() &&
+                            api.authenticator.keys().find(params["kid"].as_string()) == nullptr;
   return Value{{"id", recorded_text(record["jti"])},
                {"subject", recorded_text(record["actor"])},
                {"role", recorded_text(record["role"])},

@@ -75,6 +75,19 @@ bool fits_any(const std::vector<std::string>& globs, const std::string& text) {
   return std::ranges::any_of(globs, [&](const std::string& glob) { return matches_glob(glob, text); });
 }
 
+/// Case is ignored, and a pattern that starts with `!` excludes.
+bool fits_logger(const std::vector<std::string>& globs, const std::string& logger) {
+  const std::string name = lower_case(logger);
+  bool is_wanted = std::ranges::all_of(globs, [](const std::string& glob) { return glob.starts_with('!'); });
+  for (const std::string& glob : globs) {
+    if (!glob.starts_with('!'))
+      is_wanted = is_wanted || matches_glob(lower_case(glob), name);
+    else if (matches_glob(lower_case(glob.substr(1)), name))
+      return false;
+  }
+  return is_wanted;
+}
+
 }  // namespace
 
 Result<LogQuery> LogQuery::read(const Query& query, WallTime now) {
@@ -112,7 +125,7 @@ bool LogQuery::matches_service(const LogLine& line) const {
 
 bool LogQuery::matches(const LogLine& line) const {
   if (line.level < min_level || line.time < since) return false;
-  if (!loggers.empty() && !fits_any(loggers, line.logger)) return false;
+  if (!loggers.empty() && !fits_logger(loggers, line.logger)) return false;
   if (!services.empty() && !matches_service(line)) return false;
   if (!grep.empty() && !line.message.contains(grep) && !has_trace_id(line, grep)) return false;
   if (q.empty() || contains_text(line.message, q) || contains_text(line.logger, q) || has_trace_id(line, q))

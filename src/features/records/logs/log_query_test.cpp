@@ -51,6 +51,9 @@ TEST(LogQuery, filters_by_level_logger_and_service) {
   EXPECT_TRUE(fits("level=INFO", warning));
   EXPECT_TRUE(fits("logger=Service.*", warning));
   EXPECT_FALSE(fits("logger=Service.*", call));
+  EXPECT_TRUE(fits("logger=service.*", warning));
+  EXPECT_FALSE(fits("logger=!Service.*", warning));
+  EXPECT_TRUE(fits("logger=!Service.*", call));
   EXPECT_TRUE(fits("logger=Main&logger=Service.*", warning));
   EXPECT_TRUE(fits("service=shop", call));
   EXPECT_TRUE(fits("service=sh?p", warning));

@@ -47,8 +47,8 @@ struct TraceSearch {
   std::set<std::string> visited;
   Array spans{}, unreachable{};
 
-  static void take(const std::shared_ptr<TraceSearch>& search, const std::vector<FanOutRow>& responses) {
-    std::vector<std::string> next;
+  static void take(const std::shared_ptr<TraceSearch>& search, std::vector<std::string> next,
+                   const std::vector<FanOutRow>& responses) {
     for (const FanOutRow& response : responses) {
       search->add(response.result["spans"], next);
       if (!response.ok()) search->unreachable.emplace_back(response.node);
@@ -59,7 +59,7 @@ struct TraceSearch {
         [search](std::size_t, const std::string& node, NodeDone done) {
           search->peers.request(spans_route, {.node = node, .path = search->trace}, std::move(done));
         },
-        std::bind_front(&take, search));
+        std::bind_front(&take, search, std::vector<std::string>()));
   }
   void add(const Value& rows, std::vector<std::string>& next) {
     if (!rows.is_array()) return;
@@ -73,6 +73,8 @@ struct TraceSearch {
     }
   }
   void end() {
+    if (spans.empty() && !unreachable.empty())
+      return respond(fail(Errc::unavailable, "the node that has recorded this call does not respond"));
     if (spans.empty())
       return respond(
           fail(Errc::not_found,
@@ -155,10 +157,15 @@ void show_trace(NodeContext& node, ApiContext& api, const Request& request, Http
   if (!is_trace_id(request.path_params[0]))
     return respond_error(api, request, exchange,
                          Error(Errc::invalid_request, "trace id: expected 32 hexadecimal digits"));
+  const auto query = parse_query(api, request, exchange);
+  if (!query) return;
   const std::string trace(request.path_params[0]), &self = node.facts.node_id;
-  TraceSearch::take(
-      std::make_shared<TraceSearch>(node.peers, trace, responder(api, request, exchange), std::set{self}),
-      {FanOutRow::of(self, own_spans(node, trace))});
+  const auto search =
+      std::make_shared<TraceSearch>(node.peers, trace, responder(api, request, exchange), std::set{self});
+  std::vector<std::string> next;
+  if (const std::string first(query->get("node")); !first.empty() && search->visited.insert(first).second)
+    next.push_back(first);
+  TraceSearch::take(search, std::move(next), {FanOutRow::of(self, own_spans(node, trace))});
 }
 
 }  // namespace
@@ -214,14 +221,14 @@ void add_trace_routes(NodeContext& node) {
                  "nodes": {"$ref": "#/components/schemas/ReadNodes"},
                  "next_cursor": {"type": ["string", "null"]}}})"}},
       {.verb = "GET", .pattern = "/traces/{trace_id}", .handler = bound(&show_trace, node),
-       .policy = policies::read_cluster,
+       .policy = policies::read_cluster, .query = {"node"},
        .doc = {.id = "getTrace", .tag = "Observation",
                .summary = "Get the trace of one call across all nodes",
                .response = R"({"type": "object", "required": ["trace_id", "spans"], "properties": {
                  "unreachable": {"type": "array", "items": {"type": "string"}, "description": "Nodes whose spans are missing"},
                  "trace_id": {"type": "string"}, "spans": {"type": "array",
                  "items": {"$ref": "#/components/schemas/Span"}}}})",
-               .errors = {Errc::not_found}}},
+               .errors = {Errc::not_found, Errc::unavailable}}},
   });
   // clang-format on
 }

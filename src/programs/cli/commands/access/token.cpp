@@ -86,7 +86,8 @@ std::string nodes_missing_from(const Value& list) {
 }
 
 /// A node accepts the revocation of any name or id, since the record of a token may be lost. So a typing error shows only here.
-Result<void> check_something_is_revoked(const Invocation& args, P2PClient& client, const Value& revoked) {
+Result<void> check_something_is_revoked(const Invocation& args, CliContext& cli, P2PClient& client,
+                                        const Value& revoked) {
   const std::string name = args.text(args.has("user") ? "user" : "ID");
   const bool is_certain = args.has("user") ? revoked["is_user"] != Value(false)
                                            : name == "-" || name.contains('.') || is_join_token_id(name) ||
@@ -97,11 +98,16 @@ Result<void> check_something_is_revoked(const Invocation& args, P2PClient& clien
   const Result<Value> known = fetch_list(client, query, access_token_list);
   if (known && (*known)["tokens"].size() > 0) return {};
   const std::string missing = known ? nodes_missing_from(*known) : "the nodes";
+  const std::string unknown =
+      fmt::format("{}: no {} is known", escape_control(name),
+                  args.has("user") ? "user or token of this name" : "token with this id");
+  if (!missing.empty()) {
+    cli.terminal.err("warning: " + unknown + ", but " + missing +
+                     " could not be asked; check the spelling\n");
+    return {};
+  }
   return fail(
-      Errc::not_found,
-      fmt::format("{}: no {} is known{}", escape_control(name),
-                  args.has("user") ? "user or token of this name" : "token with this id",
-                  missing.empty() ? "" : ", but " + missing + " could not be asked"),
+      Errc::not_found, unknown,
       Value{{"hint", std::string(args.has("dry-run") ? "" : "if there is one, it is refused from now on; ") +
                          "check the spelling with 'p2p_admin user ls' or 'p2p_admin token ls --access'"}});
 }
@@ -317,7 +323,7 @@ Result<int> preview_revocation(const Invocation& args, CliContext& cli, P2PClien
     if (plan || plan.error().code() != Errc::not_found) return report_dry_run(cli, plan);
   }
   const Result<Value> plan = client.post(dry_run_target("/admin/tokens/revoke"), request);
-  if (auto known = plan ? check_something_is_revoked(args, client, *plan) : Result<void>(); !known)
+  if (auto known = plan ? check_something_is_revoked(args, cli, client, *plan) : Result<void>(); !known)
     return fail(known.error());
   return report_dry_run(cli, plan);
 }
@@ -346,7 +352,8 @@ Result<int> revoke_token(const Invocation& args, CliContext& cli) {
   }
   const Result<Value> revoked = client.post("/admin/tokens/revoke", *request);
   if (!revoked) return fail(revoked.error());
-  if (auto known = check_something_is_revoked(args, client, *revoked); !known) return fail(known.error());
+  if (auto known = check_something_is_revoked(args, cli, client, *revoked); !known)
+    return fail(known.error());
   for (std::size_t i = 0; i < (*revoked)["warnings"].size(); ++i)
     cli.terminal.err("warning: " + cell_text((*revoked)["warnings"][i]) + '\n');
   if (const Value& owner = (*revoked)["device_of"]; owner.is_string())
@@ -397,7 +404,10 @@ Command token_command() {
       .name = "ls",
       .purpose = "list join tokens (for machines) and claim tokens (for users), without secrets",
       .run = &connected<list_tokens>,
-      .options = {{.names = "--access", .purpose = "list the access tokens that are valid instead"}},
+      .options =
+          {{.names = "--access",
+            .purpose =
+                "list the valid access tokens instead, except those of browsers and of single commands"}},
       .option_sets = request_options,
       .examples = {"p2p_admin token ls", "p2p_admin token ls --access"},
       .prints_list = true};
