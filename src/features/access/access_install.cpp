@@ -299,6 +299,7 @@ void AccessFeature::make_control() {
             const bool is_listed = machine != nullptr && machine->state != Machine::State::removed;
             return is_listed ? inventory_->drop(id, Machine::State::removed) : Result<void>();
           },
+      .has_machine = [this](const std::string& id) { return inventory_->inventory().find(id) != nullptr; },
       .check_removal = [this](const std::string& id) { return coordinators_->check_removal(id); },
       .sso = {.logins_of = [this](const std::string& user) { return sso_->logins_of(user); },
               .has_provider = [this] { return sso_->provider().has_value(); },

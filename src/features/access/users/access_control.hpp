@@ -56,6 +56,8 @@ class AccessControl {
     std::function<Result<void>(Secret seed)> use_signing_key;
     /// Takes a removed node out of the inventory, if it is there.
     std::function<Result<void>(const std::string& node_id)> drop_machine;
+    /// Whether the inventory has an entry of this name, even a dropped one.
+    std::function<bool(const std::string& node_id)> has_machine = [](const std::string&) { return true; };
     /// Whether the cluster can do without this node, if it is a coordinator.
     std::function<Result<void>(const std::string& node_id)> check_removal = [](const std::string&) {
       return Result<void>();
@@ -105,6 +107,8 @@ class AccessControl {
   void revoke_tokens(const RevocationRequest& request, Done done, const Preview& preview = {});
   /// Ends a node's certificate, and changes the gossip key that it knows.
   void remove_node(const std::string& node_id, Done done, const Preview& preview = {});
+  /// Whether a machine is known to have had this name.
+  [[nodiscard]] bool knows_node(const std::string& node_id) const;
   /// The dry run of `remove_node` for this node, as the next writer would make it.
   void preview_own_removal(Done done, const Preview& preview);
   void rotate_key(KeyRotationRequest::Key key, Done done, const Preview& preview = {});

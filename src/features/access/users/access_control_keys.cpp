@@ -100,6 +100,11 @@ void AccessControl::remove_node(const std::string& node_id, Done done, const Pre
   });
 }
 
+bool AccessControl::knows_node(const std::string& node_id) const {
+  return parts_.has_machine(node_id) || parts_.peers.machines()->find(node_id) != nullptr ||
+         table()->is_coordinator(node_id) || table()->find_removed_node(node_id) != nullptr;
+}
+
 void AccessControl::end_node(const std::string& node_id, bool is_forgotten, Done done,
                              const Preview& preview) {
   if (!is_writer()) return done(fail(parts_.leadership.not_leader()));

@@ -39,6 +39,12 @@ void remove_node(const AccessContext& node, AccessControl* control, const Access
                           .options = ImpactOptions::of(change.call()),
                           .is_urgent = true,
                           .risks = loss.risks()};
+  // After a restore, a machine can have a certificate without being known. So the name is not simply refused.
+  if (is_node_id(id) && !control->knows_node(id))
+    question.risks.push_back(
+        {Risk::Kind::removal, id,
+         "no machine named " + id +
+             " is known; if the name is mistyped, the machine that you mean keeps its access"});
   question.change.stopped.insert(loss.stranded.begin(), loss.stranded.end());
   const Preview preview = preview_of(change.call());
   const ClusterViewPtr machines = node.peers.machines();
