@@ -83,9 +83,9 @@ test('an administrator issues a token for somebody else, which is shown once', a
   const page = await open('access', { locale: 'en-US' });
   await page.getByLabel('Subject', { exact: true }).fill('visitor');
   await page.getByLabel('Role').selectOption('operator');
-  await page.getByLabel('Valid for').selectOption('600');
+  await page.getByLabel('Valid for').fill('10m');
   await page.getByLabel('Scopes').fill('read:cluster');
-  await page.getByText('p2p_admin token issue --subject visitor --role operator --ttl 600s --scope read:cluster').waitFor();
+  await page.getByText('p2p_admin token issue --subject visitor --role operator --ttl 10m --scope read:cluster').waitFor();
   await page.getByRole('button', { name: 'Issue', exact: true }).click();
   const token = await page.locator('.secret code').innerText();
   const session = await fetch(`${base}/auth/session`, { headers: { Authorization: `Bearer ${token.trim()}` } });
@@ -112,12 +112,11 @@ test('on a network tokens, users and machines are revoked after a question', asy
   const page = await context.newPage();
   const orders = [];
   const until = new Date(Date.now() + 3600_000).toISOString();
-  const record = { seq: 1, ts: new Date().toISOString(), node: 'web1', actor: 'eve', role: 'viewer', jti: '0a1b2c3d', action: 'token.issue', object: 'eve', outcome: 'ok', params: { expires: until } };
   const answers = {
     '/auth/session': { subject: 'alice', role: 'admin', scopes: [], expires_at: until, network_mode: true },
-    '/admin/users': { users: [{ name: 'ci', role: 'viewer', created: record.ts, api_keys: [{ id: '1234567890ab', expires: null }] }] },
+    '/admin/users': { users: [{ name: 'ci', role: 'viewer', created: new Date().toISOString(), api_keys: [{ id: '1234567890ab', expires: null }] }] },
     '/admin/join-tokens': { tokens: [{ id: 'ba0987654321', purpose: 'join', uses_left: 3, expires: until }] },
-    '/cluster/audit': { audit: [record, { ...record, seq: 2, jti: 'ffffffff' }, { ...record, seq: 3, action: 'token.revoke', jti: '', object: 'ffffffff' }] },
+    '/admin/tokens': { tokens: [{ id: '0a1b2c3d', subject: 'eve', role: 'viewer', scopes: [], expires: until, issued_by: '', node: 'web1' }], nodes: [] },
     '/cluster/nodes': { nodes: [] },
     '/services': { services: [] },
     '/admin/rules': { rules: [] },
@@ -130,7 +129,7 @@ test('on a network tokens, users and machines are revoked after a question', asy
     const path = new URL(request.url()).pathname;
     if (path === '/events') return route.abort();
     if (path.startsWith('/ui/')) return route.fulfill({ response: await route.fetch({ url: base + path, headers: {} }) });
-    if (request.method() !== 'GET' && path !== '/auth/session') orders.push([request.method(), path, request.postDataJSON()]);
+    if (request.method() !== 'GET' && path !== '/auth/session' && !request.url().includes('dry_run')) orders.push([request.method(), path, request.postDataJSON()]);
     return route.fulfill({ json: answers[path] ?? { unreachable: ['web3'] } });
   });
   await page.addInitScript(() => localStorage.setItem('p2p.logged_in', 'yes'));
@@ -142,7 +141,6 @@ test('on a network tokens, users and machines are revoked after a question', asy
     await page.getByText('will be updated when they return: web3').waitFor();
   };
   await tokens.getByText('0a1b2c3d').waitFor();
-  assert.equal(await tokens.getByText('ffffffff').count(), 0, 'it was revoked');
   assert.deepEqual(await faultsOf(page), []);
   for (const [id, effect] of [['0a1b2c3d', 'reject the token 0a1b2c3d'], ['1234567890ab', 'reject the token'], ['ba0987654321', 'can no longer be used']]) {
     await tokens.getByRole('row').filter({ hasText: id }).getByRole('button', { name: 'Revoke' }).click();
@@ -162,7 +160,6 @@ test('on a network tokens, users and machines are revoked after a question', asy
     ['DELETE', '/admin/join-tokens/ba0987654321', null],
     ['POST', '/admin/tokens/revoke', { subject: 'eve' }],
     ['POST', '/admin/removal-plan', { nodes: ['web2'] }],
-    ['POST', '/admin/nodes/web2/remove', {}], // its dry run
     ['POST', '/admin/nodes/web2/remove', {}],
   ]);
   await context.close();

@@ -39,6 +39,18 @@ test('after Back, a runbook keeps its parameter', async () => {
   await close(page);
 });
 
+test('a runbook that has changed since it was shown does not start', async () => {
+  const page = await open('runbooks/greet');
+  await button(page, 'Show the plan').click();
+  await button(dialog(page), 'Run on 1 node').waitFor();
+  const before = await jobCount(page);
+  assert.equal(cli('runbook', 'set', 'greet', '--node', 'web-1', '--param', 'who=[a-z]+', '--', 'echo another command').status, 0);
+  await button(dialog(page), 'Run on 1 node').click();
+  await dialog(page).getByText('Nothing was started').waitFor();
+  assert.equal(await jobCount(page), before);
+  await close(page);
+});
+
 test('the node refuses a mistyped name or exclusion, on every page that selects machines', async () => {
   const page = await open('');
   const before = await jobCount(page);
@@ -143,11 +155,10 @@ test('the page of a service changes the variables of no other service', async ()
   await field('Value').fill('of-the-probe');
   await field('Name').fill('DB_PASSWORD');
   await button(page, 'Review').click();
-  await dialog(page).getByText(/Loss of data.*secret of shop/).waitFor();
-  await button(dialog(page), 'Cancel').click();
+  await page.getByRole('alert').getByText(/secret of shop.*another name/).waitFor();
   await field('Name').fill('DB_HOST');
   await button(page, 'Review').click();
-  await page.getByRole('alert').getByText('is set for shop').waitFor();
+  await page.getByRole('alert').getByText(/is set for shop.*use another name/).waitFor();
   assert.deepEqual(await stored(), before);
 
   assert.equal(await button(row(page, 'REGION'), 'Edit').isDisabled(), true);
@@ -155,5 +166,26 @@ test('the page of a service changes the variables of no other service', async ()
   await button(row(page, 'REGION'), 'Remove').click();
   await button(dialog(page), 'Remove').click();
   await until(async () => /REGION \d+ shop$/.test((await stored()).at(-1)));
+  await closeAfterErrors(page);
+});
+
+test('an edit does not overwrite a newer value of a variable', async () => {
+  const page = await open('');
+  const isSettled = async () => (await api(page, 'GET', '/vars')).change?.status !== 'running';
+  const set = async (value) => {
+    await until(isSettled);
+    await api(page, 'POST', '/vars', { set: [{ name: 'COLOUR', value, secret: false }], nodes: ['web-1'], for: ['probe'], force: true });
+    await until(isSettled);
+  };
+  await set('first');
+  await page.go('services/probe');
+  await button(row(page, 'COLOUR'), 'Edit').click();
+  await page.locator('form').getByRole('textbox', { name: 'Value' }).fill('mine');
+  await button(page, 'Review').click();
+  await button(dialog(page), 'Save').waitFor();
+  await set('newer');
+  await button(dialog(page), 'Save').click();
+  await dialog(page).getByRole('alert').getByText('COLOUR').waitFor();
+  assert.equal((await api(page, 'GET', '/vars')).vars.find((entry) => entry.name === 'COLOUR').value, 'newer');
   await closeAfterErrors(page);
 });

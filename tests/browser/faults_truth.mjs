@@ -127,6 +127,35 @@ test('a logout ends the session on the node, or says that it has not', async () 
   await closeAfterErrors(page);
 });
 
+test('a request that is refused during a logout does not log in again', async () => {
+  const page = await open('access');
+  await page.route('**/auth/session', async (route) => {
+    if (route.request().method() !== 'DELETE') return route.continue();
+    const response = await route.fetch();
+    const refused = page.waitForResponse((one) => one.status() === 401);
+    await page.evaluate(() => { location.hash = '#/audit'; });
+    await refused;
+    await page.waitForTimeout(1000);
+    await route.fulfill({ response });
+  });
+  const logins = [];
+  page.on('request', (request) => request.method() === 'POST' && request.url().endsWith('/auth/session') && logins.push(request));
+  await button(page, 'Log out').click();
+  await page.getByLabel('Invitation or access token').waitFor();
+  assert.equal(logins.length, 0);
+  await closeAfterErrors(page);
+});
+
+test('a logout clears the other tabs', async () => {
+  const page = await open('access');
+  const other = await page.context().newPage();
+  await other.goto(`${base}/ui/#/run`);
+  await other.getByLabel('Command', { exact: true }).fill('private');
+  await button(page, 'Log out').click();
+  await other.getByLabel('Invitation or access token').waitFor();
+  await closeAfterErrors(page);
+});
+
 test('a machine that is forgotten leaves its page', async () => {
   const page = await open('nodes/web-2');
   process.kill(pids['web-2'], 'SIGTERM');

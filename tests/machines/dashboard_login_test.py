@@ -21,12 +21,12 @@ class DashboardLogin(MachinesTest):
         ctl, web = self.cluster(workers=1)
         web.put("/etc/systemd/system/shop.service", SHOP)
         web.run("systemctl start shop")
-        ctl.run("p2p_admin config set system.services.allow=shop.service --node web-1 --yes")
+        ctl.run("p2p_admin config set system.services_allow=shop.service --node web-1 --yes")
         ctl.put("/root/clock/service.toml", CLOCK)
         ctl.run("p2p_admin deploy /root/clock --node web-1 --healthy-for 0s")
         ctl.run("p2p_admin notify set ops --on failed", "http://127.0.0.1:9/")
         given = {"P2P_URL": f"https://{ctl.address}:8001", "P2P_WORKER_URL": f"https://{web.address}:8001",
-                 "P2P_CA": ctl.read("/var/lib/p2p_admin/tls/ca.crt"),
+                 "P2P_CA": ctl.run("p2p_admin ca").out,
                  "P2P_INVITATION": ctl.run("p2p_admin user add alice --role admin").out,
                  "P2P_REVIEWER": ctl.run("p2p_admin user add eve --role viewer").out}
         ctl.run("p2p_admin allow eve review --yes && p2p_admin allow eve mute --node web-1 --yes")

@@ -148,7 +148,7 @@ Result<void> check_var_services(const VarRequest& request, const VarEntry& entry
   }
   if (request.is_forced || request.replaces_services) return {};
   return fail(Errc::conflict, fmt::format("{0} is set for {1}, which would lose its value; use another "
-                                          "name, add {1} to --for to share the new value, or add --force",
+                                          "name; or add {1} to --for to share the new value, or add --force",
                                           entry.key(), omitted.front()));
 }
 

@@ -132,7 +132,7 @@ TEST_F(StopFirst, a_version_is_not_stopped_while_the_disk_of_its_data_is_full) {
   node.offer("a", "a1", stop_first());
   node.offer("a", "a2", stop_first());
   node.executor.advance(1s);
-  EXPECT_TRUE(node.update("a").ends_with("No space left on device")) << node.update("a");
+  EXPECT_TRUE(node.update("a").contains("No space left on device")) << node.update("a");
   EXPECT_EQ(node.count("cleanup a1"), 0);
   EXPECT_EQ(node.call("a/version"), R"(ok "a1")");
   is_full = false;

@@ -29,6 +29,7 @@ export function may(needed: string): boolean {
 
 /** How this browser has logged in, `yes`: with a token. Then it has a cookie, unless that has expired. */
 const remembered = 'logged_in';
+const lastLogout = 'logged_out';
 /** Whether this browser has the login key of an invitation, which logging out deletes. */
 export const hasKey = signal(false);
 const isOut = (error: unknown) => error instanceof ApiError && error.problem.status === 401;
@@ -99,16 +100,28 @@ export async function logIn(text: string): Promise<void> {
   store(remembered, 'yes');
 }
 
-/** If the node does not end the session, this fails, and the user stays logged in. */
-export async function logOut(): Promise<void> {
+async function endSession(): Promise<void> {
   await unlessSilent((signal) => send('DELETE', '/auth/session', undefined, { signal }));
   if (await savedKey()) await deleteKey();
   hasKey.value = false;
   forgetSession();
+  store(lastLogout, String(Date.now()));
   loginError.value = session.value = null;
 }
 
+/** A renewal or a logout that is in progress. Requests that are refused meanwhile wait for it, instead of logging in again. */
 let renewal: Promise<void> | undefined;
+
+/** If the node does not end the session, this fails, and the user stays logged in. */
+export async function logOut(): Promise<void> {
+  while (renewal) await renewal;
+  const ending = endSession();
+  renewal = ending.catch(() => {}).finally(() => {
+    renewal = undefined;
+  });
+  await ending;
+}
+
 /** Asks the node whether the login is still good, and renews its token if necessary. */
 export async function checkSession(): Promise<void> {
   if (!session.value) return;
@@ -131,7 +144,8 @@ document.addEventListener('visibilitychange', () => {
   if (!document.hidden) void checkSession();
 });
 
-// Another tab has logged in.
+// Another tab has logged in or out.
 addEventListener('storage', ({ key, newValue }) => {
+  if (key === `p2p.${lastLogout}` && session.value) setSession(null);
   if (key === `p2p.${remembered}` && newValue && session.value === null) begin();
 });

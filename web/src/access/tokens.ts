@@ -2,7 +2,7 @@
 import { getAll, query, type Schemas } from '../api/api.ts';
 import { texts } from '../base/texts.ts';
 
-const t = texts({ en: { uses: { one: '1 use left', other: '{n} uses left' } }, ru: { uses: 'осталось использований: {n}' } });
+const t = texts({ en: { first: 'not named, as for the first administrator', uses: { one: '1 use left', other: '{n} uses left' } }, ru: { first: 'не указан, как у первого администратора', uses: 'осталось использований: {n}' } });
 
 export type User = Schemas['User'];
 export type Enrolment = Schemas['listJoinTokens']['tokens'][number];
@@ -30,6 +30,6 @@ export function otherTokens(users: User[], enrolments: Enrolment[]): Token[] {
   const nobody = { by: '', node: '' };
   return [
     ...users.flatMap((user) => (user.api_keys ?? []).map((key) => ({ ...nobody, kind: 'key' as const, id: key.id, subject: user.name, rights: user.role, until: key.expires }))),
-    ...enrolments.map((one) => ({ ...nobody, kind: one.purpose === 'join' ? ('join' as const) : ('claim' as const), id: one.id, subject: one.user ?? one.replace ?? '', by: one.issued_by ?? '', rights: t('uses', { n: one.uses_left }), until: one.expires })),
+    ...enrolments.map((one) => ({ ...nobody, kind: one.purpose === 'join' ? ('join' as const) : ('claim' as const), id: one.id, subject: one.user ?? one.replace ?? (one.purpose === 'join' ? '' : t('first')), by: one.issued_by ?? '', rights: t('uses', { n: one.uses_left }), until: one.expires })),
   ];
 }

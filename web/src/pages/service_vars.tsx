@@ -1,7 +1,8 @@
 // The variables of one service, for administrators and its owners. The node never sends the value of a secret.
 import { useState } from 'preact/hooks';
 
-import { path, post, send, type Schemas } from '../api/api.ts';
+import { may } from '../access/session.ts';
+import { path, post, query, type Schemas, send } from '../api/api.ts';
 import { useAction } from '../parts/action.ts';
 import { quoted } from '../parts/copy.tsx';
 import { ask } from '../parts/dialog.tsx';
@@ -48,11 +49,15 @@ function removalOf(entry: Entry, service: string): Wanted {
   return others.length > 0 ? { keep: [entry.name], for: others, replace_for: true, ...machines } : { remove: [entry.name], for: [service], ...machines };
 }
 
-/** A new entry is only for this service. The node refuses it if another service has an entry of that name on the same machines. */
-async function review(wanted: Wanted, service: string, onStarted: () => void): Promise<void> {
+/**
+ * A new entry is only for this service. The node refuses it if another service has an entry of that name on the same machines.
+ * It also refuses to change an entry that is no longer as it was `shown`; only administrators can ask for that.
+ */
+async function review(wanted: Wanted, shown: Partial<Entry>, service: string, onStarted: () => void): Promise<void> {
   if (!wanted.nodes && !wanted.labels) throw new Error(t('where'));
   const body = { for: [service], ...wanted };
-  const { plan, risks } = await planWithRisks((accept) => post<Change>('/vars', { ...body, ...acceptMember(accept), dry_run: true }));
+  const route = shown.digest && may('admin') ? `/vars?${query({ if_match: shown.digest })}` : '/vars';
+  const { plan, risks } = await planWithRisks((accept) => post<Change>(route, { ...body, ...acceptMember(accept), dry_run: true }));
   const loss = risks.find((risk) => risk.kind === 'data'); // of another service's secret
   if (loss) throw new Error(loss.text);
   const entry = plan.vars[0]!;
@@ -67,7 +72,7 @@ async function review(wanted: Wanted, service: string, onStarted: () => void): P
     notes: plan.notes ?? [],
     nodes: plan.nodes.map((node) => node.node_id),
     command: `p2p_admin var ${words} ${entry.selection}`,
-    run: (_, accept) => post('/vars', { ...body, ...acceptMember(accept) }).then(onStarted),
+    run: (_, accept) => post(route, { ...body, ...acceptMember(accept) }).then(onStarted),
   });
 }
 
@@ -76,14 +81,14 @@ export function ServiceVars({ service }: { service: string }) {
   const [edited, setEdited] = useState<Partial<Entry> | null>(null);
   const { run, error: refusal } = useAction();
   useEvery(data?.change?.status === 'running' ? 1000 : copiesInterval, refresh);
-  const submit = (wanted: Wanted) => run(() => review(wanted, service, () => {
+  const submit = (wanted: Wanted, shown = edited ?? {}) => run(() => review(wanted, shown, service, () => {
     setEdited(null);
     reload();
   }));
   const actions = (entry: Entry) => (
     <>
       <button type="button" disabled={othersOf(entry, service).length > 0} onClick={() => setEdited(entry)}>{t('edit')}</button>{' '}
-      <button type="button" class="danger" onClick={() => submit(removalOf(entry, service))}>{t('remove')}</button>
+      <button type="button" class="danger" onClick={() => submit(removalOf(entry, service), entry)}>{t('remove')}</button>
       {othersOf(entry, service).length > 0 && <div class="cell-text"><small><Sentence text={t('shared', { services: othersOf(entry, service).join(', ') })} /></small></div>}
     </>
   );
