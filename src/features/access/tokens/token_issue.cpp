@@ -70,9 +70,8 @@ constexpr std::chrono::seconds longest_unrecorded{60};
 Value describe_grant(ApiContext& api, const Request& request, const TokenGrant& grant,
                      const IssuedToken& token) {
   Value shown{{"expires", rfc3339(token.expires)}, {"kid", api.authenticator.keys().signing().kid()}};
-  if (const CallerPtr holder = api.authenticator.authenticate(token.text, api.clock.wall()).value_or(nullptr);
-      holder != nullptr && holder->credential)
-    shown.set("origin", holder->credential->to_value());
+  if (const CallerPtr holder = api.authenticator.authenticate(token.text, api.clock.wall()).value_or(nullptr))
+    if (const auto& origin = holder->credential) shown.set("origin", origin->to_value());
   if (request.route->pattern == "/auth/session") shown.set("in_browser", true);
   if (!grant.issued_by.empty()) shown.set("issued_by", grant.issued_by);
   Value scopes = Value::array();

@@ -61,7 +61,6 @@ constexpr Column user_columns[] = {
 constexpr Column token_columns[] = {
     {.title = "TOKEN", .member = "id"},
     {.title = "PURPOSE", .member = "purpose"},
-    {.title = "USER", .member = "user", .hides_if_empty = true},
     {.title = "USES LEFT", .member = "uses_left", .cell = Cell::count},
     {.title = "EXPIRES", .member = "expires"},
     {.title = "LABELS", .member = "labels", .hides_if_empty = true},
