@@ -25,7 +25,7 @@ class Audit(NodeCase):
         [record] = self.records(action="token.issue", object="auditor")
         self.assertEqual((record["decision"], record["outcome"], record["amr"]), ("allow", "ok", "local"))
         self.assertEqual(record["params"].pop("issued_by"), pwd.getpwuid(os.geteuid()).pw_name)
-        self.assertEqual(list(record["params"]), ["expires"])
+        self.assertEqual(list(record["params"]), ["expires", "kid", "origin"])
 
     def test_the_record_of_a_token_names_who_issued_it_and_what_it_opens(self):
         body = {"node_id": "eve", "role": "viewer", "scopes": ["read:cluster"], "ttl_seconds": 60}
@@ -33,6 +33,8 @@ class Audit(NodeCase):
         [record] = self.records(action="token.issue", object="eve")
         expires = record["params"].pop("expires")
         self.assertGreater(expires, record["ts"])
+        self.assertEqual(record["params"].pop("origin")["subject"], "eve")
+        self.assertTrue(record["params"].pop("kid"))
         self.assertEqual(record["params"], {"issued_by": "client", "scopes": ["read:cluster"]})
 
     def test_a_command_is_recorded_with_its_parameters_before_the_response(self):

@@ -94,8 +94,8 @@ class TarWriter {
     std::erase_if(written_.torn, [&](const std::string& name) {
       return stateless.contains(name.substr(0, name.find('@')));
     });
-    std::vector<std::string> notes;
-    for (const std::string& name : lost) notes.push_back(std::string(lost_folder) + name);
+    std::vector<std::string> notes = std::move(lost);
+    for (std::string& name : notes) name.insert(0, lost_folder);
     for (const std::string& name : written_.torn) notes.push_back(std::string(torn_folder) + name);
     for (const std::string& name : notes)
       if (auto noted =
