@@ -1,4 +1,4 @@
-"""The dashboard over TLS, with an invitation, on machines with a real systemd. tests/browser/dashboard_login.mjs has the steps."""
+"""The dashboard over TLS, with an invitation, on machines with systemd. tests/browser/dashboard_login.mjs has the steps."""
 
 import os
 import shutil

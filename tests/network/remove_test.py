@@ -11,7 +11,8 @@ class Removing(NetworkCase):
         with cluster("web1", "web2", "web3") as net:
             first, second, third = (net[name] for name in ("web1", "web2", "web3"))
             self.assertIn("pong", third.run("call", "system.ping", "--target", "web2"))
-            self.assertRegex(first.run("forget", "web-3", "--remove", "--yes", code=1), "no machine named web-3.*--accept removal:web-3")
+            self.assertRegex(first.run("forget", "web-3", "--remove", "--yes", code=1),
+                             "no machine named web-3.*--accept removal:web-3")
             removed = first.json("forget", "web3", "--remove")
             self.assertEqual((removed["removed"], removed["confirmed"], removed["unreachable"]), (True, 1, []))
             for target in ("web1", "web2"):

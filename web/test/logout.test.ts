@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 /** They describe the browser, the connection or the login itself. */
-const lasting = ['chosenLanguage', 'hasEnded', 'hasKey', 'hash', 'loadedFonts', 'loginError', 'lostSince', 'session', 'theme', 'windowWidth'];
+const lasting = ['chosenLanguage', 'hasEnded', 'hasKey', 'hash', 'loadedFonts', 'loginError', 'lostSince', 'session', 'theme', 'visit', 'windowWidth'];
 
 test('every signal of a module is forgotten when a login ends', () => {
   const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((name) => /\.tsx?$/.test(name));
