@@ -78,7 +78,7 @@ class Backup(CliCase):
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=environment(self.other)) as backup:
             beginning = backup.stdout.read(2**20)
             change()
-            rest, errors = backup.communicate()
+            rest, errors = backup.stdout.read(), backup.stderr.read()
         self.archive.write_bytes(beginning + rest)
         return backup.returncode, errors.decode()
 
