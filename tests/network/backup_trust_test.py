@@ -166,6 +166,30 @@ class BackupTrust(BackupCase):
         self.works("accept-loss", "photos", "--node", "db2")
         until(lambda: self.net.answers(self.ctl, "db1"), self.db1.text, 60)
 
+    def test_a_loss_that_the_writer_has_not_heard_of_protects_the_archive_too(self) -> None:
+        self.deploy("mail", SETTINGS.replace("stateful = true\n", ""))
+        data = self.db2.state / "nodes/8001/data/mail"
+        (data / "rows").write_text("precious\n")
+        self.works("backup", "mail", "mail.tar", "--live")
+        good = (self.ctl.home / "mail.tar").read_bytes()
+        token = self.ctl.run("token", "issue", "--role", "admin").strip()
+        self.db2.stop(signal.SIGTERM)
+        self.ctl.stop()
+        try:
+            shutil.rmtree(data)
+            self.db2.start("worker", ready=False)
+            until(lambda: "mail: running as pid" in self.db2.text().rpartition("no coordinator has responded")[2]
+                  and (data / "rows").exists(), self.db2.text, 90)
+            ran = self.ctl.ran("service", "backup", "mail", "mail.tar", "--live", "--node", "db2", "--coord", self.db2.at,
+                               env={"P2P_API_TOKEN": token})
+        finally:
+            self.ctl.start("coordinator")
+            until(lambda: "data_lost" in self.ctl.ran("status").stdout, self.ctl.text, 60)
+            self.works("accept-loss", "mail", "--node", "db2")
+            until(lambda: self.net.answers(self.ctl, "db1"), self.db1.text, 60)
+        self.assertIn("without its data", ran.stderr)
+        self.assertEqual((self.ctl.home / "mail.tar").read_bytes(), good)
+
     def test_a_refusal_by_the_machine_of_the_copy_reaches_the_client_with_its_risks(self) -> None:
         (folder := self.ctl.home / "ledger").mkdir()
         (folder / "main.py").write_text(LEDGER)

@@ -41,7 +41,9 @@ class DeployedData {
   /// Call it when a restore has replaced the data. An archive from before a loss on this node ends the report `data_lost`.
   /// `archived_at`: none unless a manifest of this service gives it. Returns a warning if the report stays, or nothing.
   std::function<std::string(const std::string& folder, std::optional<WallTime> archived_at)> note_restore;
-  /// Whether the writer has yet to end that report.
+  /// Whether the copy has started without its data, and this node's table does not say so yet.
+  std::function<bool(const std::string& folder)> has_unrecorded_loss;
+  /// Whether the writer has yet to end the report `data_lost`.
   std::function<bool(const std::string& folder)> is_ending_loss;
 
  protected:

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "feature/deployed_data.hpp"
 #include "feature/placements.hpp"
 #include "model/protocol_level.hpp"
 
@@ -23,7 +24,9 @@ Risks transfer_risks(const DataArchiveContext& node, bool is_restore, const std:
   if (is_restore && lacks_manifests(node, machine))
     return {
         {Risk::Kind::data, service, machine + " runs an earlier release, which cannot verify the archive"}};
-  if (is_restore || !node.placements->has_missed_data(service, machine)) return {};
+  if (is_restore) return {};
+  const bool is_lost_here = machine == node.peers.self() && node.deployed_data->has_unrecorded_loss(service);
+  if (!is_lost_here && !node.placements->has_missed_data(service, machine)) return {};
   return {{Risk::Kind::data, service,
            fmt::format(
                "{} on {} has started without its data, so this backup must not take the place of an earlier "

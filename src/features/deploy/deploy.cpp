@@ -307,6 +307,7 @@ class DeployFeature final : public Feature {
     add_package_routes(node, packages_);
     versions_.start();
     data_lookup_.note_restore = std::bind_front(&KnownLosses::note_restore, &losses_);
+    data_lookup_.has_unrecorded_loss = std::bind_front(&DataLedger::has_unrecorded_loss, &data_ledger_);
     data_lookup_.is_ending_loss = std::bind_front(&KnownLosses::is_ending, &losses_);
     data_lookup_.has_release_command = [this](std::string_view folder, const std::string& id) {
       const Deployment* const deployment = table_.snapshot().find(folder);

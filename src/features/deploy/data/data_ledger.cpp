@@ -56,6 +56,12 @@ DataLedger::News DataLedger::own_news() const {
   return all;
 }
 
+bool DataLedger::has_unrecorded_loss(const std::string& service) const {
+  const News all = own_news();
+  const auto found = all.find(service);
+  return found != all.end() && found->second == DataNews::lost;
+}
+
 void DataLedger::tell_writer() {
   News news = own_news();
   const Instant now = node_.clock.now();

@@ -23,6 +23,8 @@ class DataLedger {
 
   /// Call it once a second.
   void tick();
+  /// As in DeployedData.
+  [[nodiscard]] bool has_unrecorded_loss(const std::string& service) const;
 
  private:
   using News = std::map<std::string, DataNews>;  // by service
