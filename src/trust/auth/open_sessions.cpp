@@ -44,6 +44,7 @@ std::string OpenSessions::begin(std::string_view token, const std::string& subje
     sessions_.erase(std::ranges::find(sessions_, subject, &Session::subject));
   if (sessions_.size() >= max_sessions) sessions_.erase(sessions_.begin());
   sessions_.push_back({session_id_of(cookie), subject, std::move(pad), expires});
+  is_saved_ = false;
   return cookie;
 }
 
@@ -59,21 +60,27 @@ Result<std::string> OpenSessions::token_of(std::string_view cookie) const {
   return with_pad(*std::move(padded), session->pad);
 }
 
-bool OpenSessions::end(std::string_view cookie) {
+void OpenSessions::end(std::string_view cookie) {
   const std::string id = session_id_of(cookie);
   const std::scoped_lock lock(mutex_);
-  return std::erase_if(sessions_, [&id](const Session& each) { return each.id == id; }) > 0;
+  if (std::erase_if(sessions_, [&id](const Session& each) { return each.id == id; }) > 0) is_saved_ = false;
 }
 
-std::string OpenSessions::to_json() const {
+/// Requests must not wait for the disk, so the lock is released meanwhile.
+Result<void> OpenSessions::save(const std::function<Result<void>(const std::string& text)>& write) {
   Array rows;
-  const std::scoped_lock lock(mutex_);
+  std::unique_lock lock(mutex_);
+  if (std::exchange(is_saved_, true)) return {};
   for (const Session& each : sessions_)
     rows.push_back(Value{{"id", each.id},
                          {"subject", each.subject},
                          {"pad", base64url(each.pad)},
                          {"expires", rfc3339(each.expires)}});
-  return json::dump(Value{{"sessions", std::move(rows)}});
+  lock.unlock();
+  Result<void> written = write(json::dump(Value{{"sessions", std::move(rows)}}));
+  lock.lock();
+  if (!written) is_saved_ = false;
+  return written;
 }
 
 void OpenSessions::load(std::string_view text) {

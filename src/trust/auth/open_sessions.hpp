@@ -3,11 +3,12 @@
 // A session's token is split in two by a one-time pad. The cookie has the padded token, and the node has the pad. So the
 // cookie is of no use on another node or after a logout, and the node's file holds no credential.
 //
-// Threads: any.
+// Threads: any, but only one calls `save`.
 // Limits:  `max_per_subject` sessions of one user and `max_sessions` in all; the oldest ends first.
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -28,11 +29,11 @@ class OpenSessions {
                                   WallTime now, Random& random);
   /// unauthenticated if the session has ended. A cookie that is itself a token is returned as it is.
   [[nodiscard]] Result<std::string> token_of(std::string_view cookie) const;
-  /// False if there was no such session.
-  bool end(std::string_view cookie);
+  void end(std::string_view cookie);
 
-  [[nodiscard]] std::string to_json() const;
-  /// Takes the result of `to_json`. What cannot be read only means that its browser has to log in again.
+  /// Calls `write` unless it has succeeded since the last change.
+  [[nodiscard]] Result<void> save(const std::function<Result<void>(const std::string& text)>& write);
+  /// Takes what was saved. What cannot be read only means that its browser has to log in again.
   void load(std::string_view text);
 
  private:
@@ -43,6 +44,7 @@ class OpenSessions {
 
   mutable std::mutex mutex_;
   std::vector<Session> sessions_;  // the oldest first
+  bool is_saved_ = true;
 };
 
 }  // namespace p2p

@@ -39,14 +39,15 @@ std::string path_of_sessions(const AccessContext& node) {
 /// On a full disk the file is deleted instead. A restart then ends all sessions, rather than reopening one that has ended.
 Result<void> save_sessions(const AccessContext& node) {
   const std::string path = path_of_sessions(node);
-  if (node.state.write(path, node.api.sessions->to_json())) return {};
   const std::string file = node.state.path() / path;
-  return ::unlink(file.c_str()) == 0 || errno == ENOENT ? Result<void>() : system_failure(file, "unlink");
+  return node.api.sessions->save([&](const std::string& text) -> Result<void> {
+    if (node.state.write(path, text) || ::unlink(file.c_str()) == 0 || errno == ENOENT) return {};
+    return system_failure(file, "unlink");
+  });
 }
 
-/// Whether the request's cookie has had a session.
-bool end_own_session(const ApiContext& api, const Request& request) {
-  return api.settings.sessions->end(find_session(request.headers.cookie, api.settings.port).value_or(""));
+void end_own_session(const ApiContext& api, const Request& request) {
+  api.settings.sessions->end(find_session(request.headers.cookie, api.settings.port).value_or(""));
 }
 
 void respond_session(const AccessContext& node, ApiContext& api, const Request& request,
@@ -136,8 +137,8 @@ void log_out(const AccessContext& node, ApiContext& api, const Request& request,
   if (!request.headers.cookie.empty())
     if (auto usable = check_session_use(request.http.method, request.headers.page()); !usable)
       return respond_error(api, request, exchange, usable.error());
-  if (end_own_session(api, request))
-    if (auto saved = save_sessions(node); !saved) return respond_error(api, request, exchange, saved.error());
+  end_own_session(api, request);
+  if (auto saved = save_sessions(node); !saved) return respond_error(api, request, exchange, saved.error());
   record_response(api, request.route, 204, request.trace, "DELETE /auth/session", request.started);
   std::string headers = end_session(api.settings.port, has_tls(api, request));
   append_trace_header(request.trace, headers);
