@@ -1,6 +1,7 @@
 """backup and restore of a state directory, with good archives and bad ones."""
 
 import io
+import mmap
 import os
 import pathlib
 import shutil
@@ -106,6 +107,26 @@ class Backup(CliCase):
         disabled = self.other.state / f"nodes/{self.node.port}/disabled"
         self.assertEqual((self.restore().code, disabled.read_text()), (7, "ledger\n"))
         self.assertEqual((self.restore(None, "--accept", "data:ledger").code, disabled.exists()), (0, False))
+
+    def test_writes_to_mapped_pages_that_were_dirty_before_the_backup_are_noticed(self):
+        data = self.node.folders.state / self.data
+        for folder in data.parent, data:
+            folder.mkdir(mode=0o700, exist_ok=True)
+        self.addCleanup(shutil.rmtree, data)
+        pages = []
+        for name, content in ("index", b"1"), ("large", os.urandom(2**22)), ("rows", b"1"):
+            (data / name).write_bytes(content)
+            with open(data / name, "r+b") as file:
+                pages.append(self.enterContext(mmap.mmap(file.fileno(), 1)))
+
+        def write():
+            for page in pages:
+                page[0] ^= 1
+        write()
+        self.assertEqual(self.back_up_while(lambda: None)[0], 0)
+        write()
+        is_on_tmpfs = subprocess.check_output(["stat", "-f", "-c", "%T", data], text=True) == "tmpfs\n"
+        self.assertEqual(self.back_up_while(write)[0], 0 if is_on_tmpfs else 7)
 
     def test_a_file_is_overwritten_only_with_force(self):
         self.archive.write_text("earlier")

@@ -5,7 +5,9 @@
 #include <filesystem>
 #include <map>
 
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/text/trimmed.hpp"
 #include "cli/commands/backup/layout.hpp"
@@ -57,6 +59,14 @@ std::int64_t file_time_ns() {
   struct stat now{};
   (void)::clock_gettime(CLOCK_REALTIME_COARSE, &now.st_ctim);
   return launcher::changed_ns(now);
+}
+
+void expose_mapped_writes(const std::filesystem::path& folder) {
+  // The node's account cannot open the folder of another one.
+  if (const UniqueFd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); opened)
+    (void)::syncfs(opened.get());
+  else
+    ::sync();
 }
 
 bool is_account_torn(const launcher::Request& service, std::int64_t since) {

@@ -22,6 +22,10 @@ namespace p2p::backup {
 /// The time that a file would get as its ctime now.
 [[nodiscard]] std::int64_t file_time_ns();
 
+/// A write through a memory mapping changes a file's times only if its page has been saved since the previous write. So this
+/// saves all pages of the folder's file system.
+void expose_mapped_writes(const std::filesystem::path& folder);
+
 /// Call it after the data was copied, with the `file_time_ns` from before.
 [[nodiscard]] bool is_account_torn(const launcher::Request& service, std::int64_t since);
 /// The same for the services under the node's account that have `copied` files. `torn_files` have changed while they were read.

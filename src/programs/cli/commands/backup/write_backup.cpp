@@ -109,6 +109,8 @@ class TarWriter {
   /// Each data folder is checked right after its last file, because later changes cannot tear it.
   Result<void> add_state(const Snapshot& snapshot) {
     const std::vector<SnapshotFile>& files = snapshot.files;
+    began_ns_ = snapshot.began_ns;
+    expose_mapped_writes(snapshot.folder);
     for (auto first = files.begin(), next = first; first != files.end(); first = next) {
       const std::filesystem::path data = data_folder_of_file(first->entry.name);
       for (; next != files.end() && data_folder_of_file(next->entry.name) == data; ++next)
@@ -139,7 +141,8 @@ class TarWriter {
     const launcher::Outcome<launcher::Request> service = launcher::parse_folder_name(name);
     if (!service) return {};
     const launcher::ActingAs root(::getuid() == 0 ? std::optional(launcher::UserIds{}) : std::nullopt);
-    const std::int64_t began = file_time_ns();
+    began_ns_ = file_time_ns();
+    expose_mapped_writes(folder);
     const std::size_t changed_before = written_.changed_files.size();
     Result<void> done;
     launcher::read_account_files(*service, [&](const launcher::AccountFile& each) {
@@ -155,7 +158,7 @@ class TarWriter {
     });
     if (!done || written_.lost_accounts.contains(folder)) return done;
     written_.accounts.insert(folder);
-    if (written_.changed_files.size() > changed_before || is_account_torn(*service, began))
+    if (written_.changed_files.size() > changed_before || is_account_torn(*service, began_ns_))
       written_.torn.insert(name);
     return done;
   }
@@ -207,6 +210,8 @@ class TarWriter {
     for (int reads = 1;; ++reads) {
       struct stat facts{};
       if (::fstat(file, &facts) != 0) return system_failure(source, "open");
+      // It may have been written through a mapping since `expose_mapped_writes`.
+      if (launcher::changed_ns(facts) >= began_ns_) (void)::fdatasync(file);
       entry.size = static_cast<std::uint64_t>(facts.st_size);
       if (entry.size > max_reread_bytes) {
         const Result<void> added = add_stream(entry, file, source);
@@ -290,6 +295,7 @@ class TarWriter {
   launcher::UserIds user_{::geteuid(), ::getegid()};
   std::string owner_ = name_of_uid(user_.uid);
   std::size_t entries_ = 0;
+  std::int64_t began_ns_ = 0;  // of the state, or of the account that is being copied
   Result<void> output_;
   bool is_abandoned_ = false;
   Written written_;
