@@ -6,6 +6,7 @@
 //
 //   a new version      offer, then in order make_candidate, try_start, start, on_initialized and
 //                      switch_to_candidate, which retires the old one (service_registry_reload.cpp)
+//   a crash            on_process_exit, then retry (service_registry_renewal.cpp)
 //   removed, disabled  stop_service, finish_stop
 //   the node ends      stop_all, then stop_next for each service that no other one needs any more
 //
