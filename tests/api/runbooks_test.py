@@ -26,6 +26,17 @@ class OneNode(harness.NodeCase):
             for document in (job, start, self.node.get("/jobs?runbook=note").json["jobs"][0]):
                 self.assertEqual((document["runbook"], document["params"]), ("note", {"word": "plain", "any_text": form + value}))
 
+    def test_a_runbook_that_was_changed_since_it_was_read_does_not_start(self):
+        mark = self.node.folders.home / "unseen"
+        apply(self.node, book())
+        seen = self.node.get("/runbooks/note").json["revision"]
+        self.assertEqual(ended(self.node, self.node.post("/jobs", {"runbook": "note", "revision": seen}))["status"], "done")
+        apply(self.node, book(job={"command": f"touch {mark}"}))
+        before = self.node.get("/jobs").json["jobs"]
+        refused = self.node.post("/jobs", {"runbook": "note", "revision": seen})
+        self.assertEqual((refused.status, refused.json["reason"]), (409, "changed"))
+        self.assertEqual((self.node.get("/jobs").json["jobs"], mark.exists()), (before, False))
+
     def test_a_pipeline_fails_with_its_writer_unless_the_reader_has_read_enough(self):
         mark = self.node.folders.home / "mark"
         for text, code in (("sh -c 'echo half; exit 3' | gzip > /dev/null", 3), ("false | cat | head -n 1", 1),

@@ -46,7 +46,7 @@ test('a runbook that has changed since it was shown does not start', async () =>
   const before = await jobCount(page);
   assert.equal(cli('runbook', 'set', 'greet', '--node', 'web-1', '--param', 'who=[a-z]+', '--', 'echo another command').status, 0);
   await button(dialog(page), 'Run on 1 node').click();
-  await dialog(page).getByText('Nothing was started').waitFor();
+  await dialog(page).getByText('nothing was started').waitFor();
   assert.equal(await jobCount(page), before);
   await close(page);
 });

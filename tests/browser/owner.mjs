@@ -53,6 +53,12 @@ test('she restarts it, sets a variable, and learns that it has run out of memory
   await button(page, 'Review').click();
   await confirm(page, 'Save');
   await page.getByText('The change of PASSWORD was applied').waitFor();
+  const { version } = (await api(page, 'GET', '/vars')).vars.find((entry) => entry.name === 'PASSWORD');
+  const edit = (seen) => page.evaluate(async (path) => (await fetch(path, {
+    method: 'POST', headers: { 'Content-Type': 'application/json', 'X-P2P-CSRF': '1' },
+    body: JSON.stringify({ set: [{ name: 'PASSWORD', value: 'another-secret' }], nodes: ['web-1'], for: ['shop'], dry_run: true }),
+  })).status, `/vars?if_version=${seen}`);
+  assert.deepEqual([await edit(version), await edit(version + 1), await edit('absent')], [200, 409, 409]);
 
   await assert.rejects(fetch(`${(await addresses(page))['web-1']}/hoard`));
   await region(page, 'Crashes').getByText('Out of memory').waitFor();

@@ -79,6 +79,7 @@ struct RunbookUse {
   std::string digest{};       ///< changes when the runbook's job is edited
   Value select{};             ///< the runbook's own selection, which JobSpec::select narrows; not saved
   bool is_inherited = false;  ///< see StoredRunbook::is_inherited; not saved
+  std::string revision{};     ///< of a request: the one that its sender has seen, or empty; not saved
 };
 
 /// What is left unset gets the default of the job's kind.

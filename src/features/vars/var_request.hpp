@@ -39,8 +39,9 @@ struct VarRequest {
   std::chrono::milliseconds healthy_for{5'000};
   bool is_forced = false, is_dry_run = false, reloads = false, replaces_services = false;
   Acceptance accept{};
-  VarEntries entries{};    ///< `validate` makes at least one
-  std::string if_match{};  ///< from the query: a digest for each of `entries`, separated by commas
+  VarEntries entries{};      ///< `validate` makes at least one
+  std::string if_match{};    ///< from the query: a digest for each of `entries`, separated by commas
+  std::string if_version{};  ///< from the query: the `version` of its only entry
 
   [[nodiscard]] Result<void> validate();
   [[nodiscard]] std::string audit_object() const { return var_names_text(entries); }

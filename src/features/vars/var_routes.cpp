@@ -42,6 +42,7 @@ void change_vars(ClusterVars* vars, const RouteChange<VarRequest, VarChangePage>
   const auto differences = std::make_shared<Differences>();
   VarRequest request = change.body();
   request.if_match = change.call().query.get("if_match");
+  request.if_version = change.call().query.get("if_version");
   const Result<CallerPtr> by = vars->admit(request, change.call().request.caller);
   if (!by) return change.done(fail(by.error()));
   change.call().event.caller = *by;
@@ -106,7 +107,7 @@ std::vector<Route> var_routes(ClusterVars& vars) {
                .parameters = {{"node", "var_node"}, {"service", "var_service"}},
                .response_type = &VarListing::document, .errors = {Errc::node_not_found}}},
       change_route<VarRequest, VarChangePage>(
-        {.verb = "POST", .pattern = "/vars", .policy = own_vars, .query = {"if_match"}, .needs_writer = true,
+        {.verb = "POST", .pattern = "/vars", .policy = own_vars, .query = {"if_match", "if_version"}, .needs_writer = true,
          .doc = {.id = "changeVariables", .tag = "Administration", .summary = "Set, move or remove variables",
                  .description = "Services receive them in batches. Read the change until its status is no longer `running`.",
                  .example = R"({"set": [{"name": "DB_HOST", "value": "db-1", "secret": false}], "labels": ["env=prod"], "for": ["shop"]})",

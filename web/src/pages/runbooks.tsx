@@ -32,14 +32,12 @@ const t = texts({
     paused: 'Paused by {by}', pause: 'Pause', resume: 'Resume', due: 'Due', result: 'Result', job: 'Job', jobs: 'Jobs', reason: 'Reason', never: 'No run has been due yet.', pattern: 'must match the runbook’s format', formats: 'Formats of the parameters', nodes: 'Nodes',
     among: 'Leave empty for all machines {which}', one: 'It runs on one machine that has {service}', limited: 'Your rules cover only some of the runbook’s machines.', plan: 'Show the plan', run: { one: 'Run on {n} node', other: 'Run on {n} nodes' }, definition: 'Definition', services: 'Services that may start it',
     accepts: 'Every run accepts these risks without asking:', lacking: 'The change has not yet reached {nodes}.',
-    changed: 'Nothing was started, because {name} has been changed. Check its definition, and show the plan again.',
   },
   ru: {
     title: 'Сценарии', role: 'Для сценариев нужна роль admin или правило.', none: 'Сценариев нет.', name: 'Имя', about: 'Описание', schedule: 'Расписание', next: 'Следующий запуск (ваше время)', last: 'Последний по расписанию',
     paused: 'Приостановлено: {by}', pause: 'Приостановить', resume: 'Возобновить', due: 'Время', result: 'Результат', job: 'Задание', jobs: 'Задания', reason: 'Причина', never: 'Запусков пока не было.', pattern: 'в формате, который задан в сценарии', formats: 'Форматы параметров', nodes: 'Узлы',
     among: 'пусто — все машины {which}', one: 'выполняется на одной машине с сервисом {service}', limited: 'Ваши правила разрешают только часть машин сценария.', plan: 'Показать план', run: { one: 'Выполнить на {n} узле', other: 'Выполнить на {n} узлах' }, definition: 'Определение', services: 'Сервисы, которые могут его запускать',
     accepts: 'Каждый запуск без вопроса принимает эти риски:', lacking: 'Изменение ещё не дошло до {nodes}.',
-    changed: 'Ничего не запущено: определение {name} изменилось. Проверьте его и запросите план заново.',
   },
 });
 
@@ -104,14 +102,9 @@ function Starter({ book }: { book: Runbook }) {
   const nodes = words.length === 0 && isLimited ? own : words;
   const command = ['p2p_admin run --runbook', book.name, ...Object.entries(params).map((pair) => quoted(pair.join('='))), ...optionsOf('node', nodes)].join(' ');
   const propose = async () => {
-    const request = { runbook: book.name, params, ...(nodes.length > 0 ? { select: { nodes }, strict_select: true } : {}) };
+    const request = { runbook: book.name, revision: book.revision, params, ...(nodes.length > 0 ? { select: { nodes }, strict_select: true } : {}) };
     const planned = await planJob(request);
-    const start = async (chosen: string[], answer: object) => {
-      const current = await get<Runbook>(path`/runbooks/${book.name}`);
-      if (current.digest !== book.digest || current.updated_at !== book.updated_at) throw new Error(t('changed', { name: book.name }));
-      return startAsPlanned(request)(chosen, answer);
-    };
-    confirmPlan(planned, { title: t('run', { n: planned.plan.nodes.length }), effect: book.description ?? '', command, start });
+    confirmPlan(planned, { title: t('run', { n: planned.plan.nodes.length }), effect: book.description ?? '', command, start: startAsPlanned(request) });
   };
   return (
     <form class="call" onSubmit={action.submit(propose)}>

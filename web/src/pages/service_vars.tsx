@@ -1,7 +1,6 @@
 // The variables of one service, for administrators and its owners. The node never sends the value of a secret.
 import { useState } from 'preact/hooks';
 
-import { may } from '../access/session.ts';
 import { path, post, query, type Schemas, send } from '../api/api.ts';
 import { useAction } from '../parts/action.ts';
 import { quoted } from '../parts/copy.tsx';
@@ -51,12 +50,12 @@ function removalOf(entry: Entry, service: string): Wanted {
 
 /**
  * A new entry is only for this service. The node refuses it if another service has an entry of that name on the same machines.
- * It also refuses to change an entry that is no longer as it was `shown`; only administrators can ask for that.
+ * It also refuses to change an entry that is no longer as it was `shown`.
  */
 async function review(wanted: Wanted, shown: Partial<Entry>, service: string, onStarted: () => void): Promise<void> {
   if (!wanted.nodes && !wanted.labels) throw new Error(t('where'));
   const body = { for: [service], ...wanted };
-  const route = shown.digest && may('admin') ? `/vars?${query({ if_match: shown.digest })}` : '/vars';
+  const route = shown.version ? `/vars?${query({ if_version: String(shown.version) })}` : '/vars';
   const { plan, risks } = await planWithRisks((accept) => post<Change>(route, { ...body, ...acceptMember(accept), dry_run: true }));
   const loss = risks.find((risk) => risk.kind === 'data'); // of another service's secret
   if (loss) throw new Error(loss.text);

@@ -87,13 +87,14 @@ Value spelled_out_members(const Value& body) {
 }
 
 Result<JobSpec> read_runbook_request(const Value& body) {
-  constexpr std::array<std::string_view, 8> members{"runbook",  "params", "select", "dry_run",
-                                                    "attached", "key",    "accept", "keep_available"};
+  constexpr std::array<std::string_view, 9> members{
+      "runbook", "revision", "params", "select", "dry_run", "attached", "key", "accept", "keep_available"};
   for (const auto& [member, value] : body.as_object())
     if (!value.is_null() && std::ranges::count(members, member) == 0)
       return invalid_job(member.substr(0, 64) +
                          ": not valid with runbook, which takes only parameters and a narrower selection");
   JobSpec spec{.select = body["select"], .runbook = {text_in(body["runbook"]), body["params"]}};
+  spec.runbook.revision = text_in(body["revision"]);
   if (auto read = read_pace(body, spec); !read) return fail(read.error());
   return spec;
 }
@@ -102,7 +103,7 @@ Result<JobSpec> read_runbook_request(const Value& body) {
 
 Result<JobSpec> read_job_spec(const Value& body) {
   if (!body.is_object()) return fail(Errc::invalid_request, "the request body must be a JSON object");
-  for (const char* member : {"name", "key", "retry_of", "runbook"})
+  for (const char* member : {"name", "key", "retry_of", "runbook", "revision"})
     if (!body[member].is_null() && text_in(body[member]).empty())
       return invalid_job(std::string(member) + ": expected a non-empty string");
   if (!body["runbook"].is_null()) return read_runbook_request(body);

@@ -27,6 +27,7 @@ struct RunbookRow {
   }
   [[nodiscard]] bool is_inherited() const { return stored.is_inherited(); }
   [[nodiscard]] std::string digest() const { return runbook_digest(&stored); }
+  [[nodiscard]] std::string revision() const { return stored.revision(); }
   [[nodiscard]] Value select() const { return stored.definition.job["select"]; }
   [[nodiscard]] std::string service() const { return text_in(stored.definition.job["in"]); }
   static const DocumentType document;
@@ -59,6 +60,9 @@ constexpr std::array runbook_row_fields{
         .omit_empty(),
     computed<&RunbookRow::digest>("digest", "Of the definition, for `if_match`; only administrators get it")
         .when<&RunbookRow::shows_job>(),
+    computed<&RunbookRow::revision>("revision",
+                                    "Changes whenever it is saved; a request for its job can name it")
+        .absent_in_older_releases(),
     field<&RunbookRow::stored, &StoredRunbook::updated_by>("updated_by").read_only(),
     field<&RunbookRow::stored, &StoredRunbook::updated_at>("updated_at")
         .read_only()

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "jobs/planning/job_request.hpp"
+#include "model/definition_digest.hpp"
 #include "model/documents/fields.hpp"
 
 namespace p2p {
@@ -76,6 +77,10 @@ void RunbookTable::erase(const std::string& name) {
   const auto is_named = [&](const StoredRunbook& row) { return row.name() == name; };
   std::erase_if(runbooks, is_named);
   if (std::erase_if(stand_ins, is_named) > 0) remove_skipped(*this, "runbook " + name);
+}
+
+std::string StoredRunbook::revision() const {
+  return definition_digest(Value::array({updated_by, updated_at}));
 }
 
 }  // namespace p2p

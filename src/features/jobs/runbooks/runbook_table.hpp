@@ -14,6 +14,8 @@ struct StoredRunbook {
   UnknownMembers unknown{};
 
   [[nodiscard]] const std::string& name() const { return definition.name; }
+  /// Unlike the digest of the definition, it cannot confirm a guess of the command, so anyone may see it.
+  [[nodiscard]] std::string revision() const;
   /// Release 1.5.0 or an earlier one has stored it, so it keeps the meaning that it had there: its pipelines succeed if their
   /// last command does, and its reboots accept every outage unless it has `keep_available`.
   [[nodiscard]] bool is_inherited() const { return !has_safe_defaults; }

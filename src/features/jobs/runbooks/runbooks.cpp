@@ -60,6 +60,11 @@ Result<JobSpec> Runbooks::expand(const JobSpec& request) {
   if (!runbook && runbook.error().code() == Errc::not_found && !request.retry_of.empty())
     return runbook_error(name, {Errc::conflict, "it has been removed, so the job cannot be retried"});
   if (!runbook) return fail(runbook.error());
+  if (const std::string& seen = request.runbook.revision; !seen.empty() && seen != (*runbook)->revision())
+    return fail(Errc::conflict,
+                "runbook " + name + ": " + (*runbook)->updated_by +
+                    " has changed it meanwhile, so nothing was started; check its definition, and try again",
+                Value{{"reason", "changed"}});
   Result<JobSpec> spec = (*runbook)->definition.expand(request, (*runbook)->is_inherited());
   return spec ? spec : runbook_error(name, spec.error());
 }

@@ -448,6 +448,7 @@ Result<int> run_runbook(const Invocation& args, CliContext& cli) {
   session.client().set_timeout(time_for_request);
   const Result<Value> runbook = session.client().get(runbook_path(name));
   if (!runbook) return fail(explain_missing_route(runbook.error()));
+  if (const Value& revision = (*runbook)["revision"]; revision.is_string()) body.set("revision", revision);
   // It asks where the command of the runbook's kind would.
   const std::string kind = cell_text((*runbook)["kind"]);
   bool asks = session.is_protected() || kind == "reboot" || kind == "patch";
