@@ -60,7 +60,9 @@ test('the log updates by itself and can be filtered', async () => {
     fetch('/rpc/greeter/greet', { method: 'POST', headers: { 'Content-Type': 'application/json', 'X-P2P-CSRF': '1' }, body: '{"params":{"name":"later"}}' }),
   );
   await page.locator('.line').getByText('later').waitFor();
-  assert.equal(await page.locator('.line').getByText('methods,').count(), 0);
+  // The lines of the earlier request stay until the filter is sent, and they may already have the new one.
+  await page.locator('.line').getByText('methods,').first().waitFor({ state: 'detached' });
+  await page.locator('.line').getByText('later').waitFor();
   await close(page);
 });
 
