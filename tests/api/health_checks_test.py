@@ -23,6 +23,15 @@ class Checks(HealthCase):
     def announced(self, node):
         return self.rows(node)[node.id]["catalog"]
 
+    def test_a_restart_succeeds_only_if_the_check_passes_afterwards(self):
+        self.start(QUICK_CHECKS)
+        self.file(self.bad, "health").write_text(UNHEALTHY)
+        self.file(self.good, "health").write_text(f"{UNHEALTHY} if time.time() < {time.time() + 3} else None")
+        code, out, _ = self.cli("service", "restart", "shop", "--node", f"{self.good.id},{self.bad.id}", "-o", "json")
+        rows = {row["node_id"]: row for row in json.loads(out)["results"]}
+        self.assertEqual((code, rows[self.good.id]["success"]), (7, True))
+        self.assertRegex(rows[self.bad.id]["error"]["message"], "does not work: .*no database")
+
     def test_an_unhealthy_copy_is_a_problem_everywhere_and_is_announced_once(self):
         self.start(QUICK_CHECKS)
         until(lambda: self.cli("status", "--check")[0] == 0, "no problems")

@@ -120,16 +120,15 @@ class Stateful(AdviceCase):
         self.ctl.run("var", "set", "PACE=1", "--plain", "--node", "ctl,web1", "--for", "slow", "--yes")
         options = {"source": PROGRAM, "stop": 60, "top": 'vars = { PACE = "PACE" }\ntimeouts.stop = "1s"'}
         self.install("slow", "--node", "web1", **options)
-        self.assertIn(killed, self.ship("slow", 2, "--same-nodes", **options))
-        ran = self.ctl.ran("var", "set", "PACE=2", "--plain", "--node", "ctl,web1", "--for", "slow",
-                           "--yes", "--healthy-for", "0s")
-        self.assertIn(killed, ran.stdout + ran.stderr)
-        for verb in "restart", "disable":
-            self.assertIn(killed, self.ctl.run("service", verb, "slow", "--node", "web1"))
+        self.assertIn(killed, self.ship("slow", 2, "--same-nodes", code=7, **options))
+        for words in (("var", "set", "PACE=2", "--plain", "--node", "ctl,web1", "--for", "slow", "--yes", "--healthy-for", "0s"),
+                      ("service", "restart", "slow", "--node", "web1"), ("service", "disable", "slow", "--node", "web1")):
+            ran = self.ctl.ran(*words)
+            self.assertEqual((ran.returncode, killed in ran.stdout + ran.stderr), (7, True), ran)
         self.assertNotIn(killed, self.ctl.run("service", "enable", "slow", "--node", "web1"))
         self.see("stateful_copy_killed", "slow", shows="")
         self.install("sleepy", "--node", "web1", stop=60, top='timeouts.stop = "1s"')
-        self.assertIn(killed, self.ship("sleepy", 2, "--same-nodes", top='timeouts.stop = "1s"'))
+        self.assertIn(killed, self.ship("sleepy", 2, "--same-nodes", code=7, top='timeouts.stop = "1s"'))
         self.assertEqual(set(self.starts("slow") + self.starts("sleepy")), {"alone"})
 
     def test_stateful_data_missing_ends_when_the_loss_is_accepted(self):

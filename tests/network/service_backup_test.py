@@ -78,7 +78,8 @@ class ServiceBackup(BackupCase):
 
     def test_a_kill_and_a_failed_start_are_reported(self):
         (self.data / "stubborn").touch()
-        self.assertIn("was killed", self.works("backup", "db", "db.tar"))
+        self.assertIn("archive is complete, but the copy was killed", self.works("backup", "db", "db.tar", code=3))
+        self.works("restore", "db", "db.tar", "--dry-run")
         (self.data / "stubborn").unlink()
         (self.data / "broken").touch()
         self.assertRegex(self.works("backup", "db", "db.tar", code=3), "(?s)archive is complete, but .*unreadable database")

@@ -225,7 +225,7 @@ def report_gaps(state: Deployment) -> Deployment:
     if shortfall := member(member(state.raw, "copies", dict), "shortfall", str):
         gaps.append(shortfall)
     if "unmet" in state.raw:  # earlier releases lack it
-        gaps = state.unmet
+        gaps = [*map(str, member(state.raw, "harm", list)), *state.unmet]
     if gaps and state.status != "planned":
         raise _failure(state, gaps, off + skipped)
     for gap in gaps:

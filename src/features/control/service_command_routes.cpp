@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "control/command_verdict.hpp"
 #include "control/control.hpp"
 #include "feature/maintenance.hpp"
 #include "feature/service_impact.hpp"
@@ -35,21 +36,9 @@ std::string audit_action_of(ServiceAction action) { return "service." + std::str
 /// Runs the command on this node and records it. `event.object` is the service; `done` gets its document.
 void run_here(ControlContext& node, ServiceAction action, const AuditEvent& event, NodeDone done) {
   const auto run = [&](NodeDone ran) {
-    auto describe = [&node, service = event.object, began = node.clock.now(),
-                     ran = std::move(ran)](Result<Value> result) mutable {
-      node.loop.post([&node, service, began, ran = std::move(ran), result = std::move(result)]() mutable {
-        if (Value row = result ? node.view.local_service(service) : Value(); !row.is_null())
-          result = std::move(row);
-        const std::string kill = node.services.versions().kill_since(service, began);
-        if (!kill.empty() && result) result->set("killed", kill);
-        if (!kill.empty() && !result)
-          result = fail(result.error().code(), result.error().message() + "; before that, " + kill,
-                        result.error().detail());
-        ran(std::move(result));
-      });
-    };
-    node.actions.run_as(event.caller->role, action, event.object, node.config.compile_timeout + reload_margin,
-                        std::move(describe));
+    const std::chrono::milliseconds limit = node.config.compile_timeout + reload_margin;
+    node.actions.run_as(event.caller->role, action, event.object, limit,
+                        judged_command(node, action, event.object, limit, std::move(ran)));
   };
   node.audit.run_recorded(event, run, std::move(done));
 }

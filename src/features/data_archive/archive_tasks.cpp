@@ -73,6 +73,7 @@ class ArchiveSession {
   Channel& client;
   const std::string service;
   bool was_running = false;  ///< the copy, when `stop_copy` stopped it
+  bool has_killed_writer = false;
 
   /// Every backup after a restore meets the restore's folder, which is no reason for a warning.
   [[nodiscard]] TarOptions tar_options(bool is_backup) {
@@ -103,6 +104,7 @@ class ArchiveSession {
     if (!stopped) return fail(stopped.error());
     was_running = (*stopped)["was_running"] == Value(true);
     if (const Value& warning = (*stopped)["warning"]; warning.is_string()) warn(warning.as_string());
+    has_killed_writer = (*stopped)["has_killed_writer"] == Value(true);
     if (const std::vector<std::string> others = processes_with_data(path); !others.empty())
       warn(
           "commands or shells in the service's environment are still running, and may write to its former or "
@@ -283,6 +285,10 @@ int serve_backup(TaskContext& task) {
     // If the node has stopped meanwhile, it has recorded that.
     if (copy) (void)session.ask_node(receipt);
   }
+  if (totals && copy && session.has_killed_writer)
+    return session.send_last(
+        fail(Errc::unavailable,
+             "the archive is complete, but the copy was killed, so both may lack its last writes"));
   return session.report(totals, copy, "the archive is complete", "the backup has failed");
 }
 

@@ -146,7 +146,10 @@ void DataTransfer::check_stop() {
       slot == nullptr ? "" : node_.services.versions().any_kill_since(slot->service, phase_began_);
   if (kill.empty()) return respond(Value{{"was_running", was_running_}});
   event_.params.set("killed", true);
-  respond(Value{{"was_running", was_running_}, {"warning", order_.folder + ": " + kill}});
+  respond(Value{
+      {"was_running", was_running_},
+      {"warning", order_.folder + ": " + kill},
+      {"has_killed_writer", !node_.services.versions().kill_since(slot->service, phase_began_).empty()}});
 }
 
 void DataTransfer::finish(const Value& report) {
@@ -190,7 +193,10 @@ void DataTransfer::check_start() {
   if (slot->status == ServiceStatus::stopped)
     return conclude(has_stopped_copy_ ? fail(Errc::unavailable, slot->disabled_reason)
                                       : Result<Value>("stopped"));
-  if (!slot->reason) return check_later();
+  // A start that is deferred still has the reason of the stop.
+  const bool is_deferred =
+      slot->status == ServiceStatus::starting && slot->step == ServiceLoader::deferred_start_step;
+  if (!slot->reason || (is_deferred && names_hold(slot->reason->message))) return check_later();
   conclude(fail(Errc::unavailable, slot->reason->text()));
 }
 

@@ -475,10 +475,10 @@ void ServiceVars::judge_one(const std::string& folder, NodeDone done) {
                    kill = node_.services.versions().kill_since(slot.service, reader.touched_at),
                    is_trial = is_trial_, is_excused = is_trial_ || reader.lacks_value,
                    done = std::move(done)](const Result<void>& works) mutable {
-    if (works && stale.empty())
-      return done(kill.empty() ? Value() : Value(folder + " works, but before that " + kill));
+    if (works && stale.empty() && kill.empty()) return done(Value());
     // The value is not at fault, so it passes its trial. The change then ends as incomplete.
-    if (const std::string remark = folder + " works, but " + stale; works)
+    if (const std::string remark = folder + " works, but " + (kill.empty() ? stale : "before that " + kill);
+        works)
       return done(is_trial ? Result<Value>(remark) : fail(Errc::conflict, remark));
     // A backup that has waited for the trial may stop the copy during the last check.
     if (is_on_hold(folder)) return done(fail(Errc::unavailable, folder + " is being backed up or restored"));

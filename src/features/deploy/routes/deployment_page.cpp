@@ -247,6 +247,7 @@ DeploymentPage deployment_page(const Deployment& deployment, const FleetNodes& f
                       .definition = deployment_definition(deployment),
                       .digest = deployment.package.empty() ? "" : deployment_digest(&deployment)};
   page.unmet = unmet_requests(deployment, page, fleet);
+  page.harm = harm_of_rollout(page);
   return page;
 }
 

@@ -113,6 +113,10 @@ constexpr std::array deployment_page_fields{
         "proxy_problems",
         "For a program with a port: each node whose proxies may lack its current endpoints, with the cause")
         .omit_empty(),
+    field<&DeploymentPage::harm>("harm",
+                                 "The copies of the last rollout that have lost data or state when they "
+                                 "stopped. Clients fail if there are any")
+        .omit_empty(),
     field<&DeploymentPage::unmet>(
         "unmet",
         "What has not happened of the last request, one sentence for each cause. The request has succeeded "

@@ -66,7 +66,7 @@ struct DeploymentPage {
   std::vector<DeployedNode> nodes{};
   std::vector<std::string> data_nodes{};
   std::vector<std::string> proxy_problems{};
-  std::vector<std::string> unmet{};  ///< see unmet_requests.hpp
+  std::vector<std::string> unmet{}, harm{};  ///< see unmet_requests.hpp
   Value definition{};
   std::string digest{};
   std::optional<std::vector<RecentDeployment>> recent{};  ///< not in a list

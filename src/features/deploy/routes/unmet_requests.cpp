@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
@@ -164,6 +165,18 @@ std::vector<std::string> unmet_requests(const Deployment& deployment, const Depl
   if (!deployment.is_rolling())
     unmet.insert(unmet.end(), page.proxy_problems.begin(), page.proxy_problems.end());
   return unmet;
+}
+
+std::vector<std::string> harm_of_rollout(const DeploymentPage& page) {
+  if (page.rollout.rollout.status == RolloutStatus::running) return {};
+  std::map<std::string, std::vector<std::string>> nodes_by_loss;
+  for (const DeployedNode& row : page.nodes)
+    if (row.killed && row.step && row.wanted && !row.is_pending)
+      nodes_by_loss[*row.killed].push_back(row.node_id);
+  std::vector<std::string> harm;
+  for (const auto& [loss, ids] : nodes_by_loss | std::views::take(max_unmet_causes))
+    harm.push_back(fmt::format("{} on {}: {}", page.service, names_text(ids), loss));
+  return harm;
 }
 
 }  // namespace p2p

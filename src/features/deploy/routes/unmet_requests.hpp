@@ -16,4 +16,7 @@ namespace p2p {
 [[nodiscard]] std::vector<std::string> unmet_requests(const Deployment& deployment,
                                                       const DeploymentPage& page, const FleetNodes& fleet);
 
+/// What the last rollout has lost on its way. Unlike `unmet`, it says nothing about the copies that run now.
+[[nodiscard]] std::vector<std::string> harm_of_rollout(const DeploymentPage& page);
+
 }  // namespace p2p

@@ -20,7 +20,7 @@ const t = texts({
 });
 
 type Results = Schemas['NodeResults'];
-type Restarted = { status?: string; killed?: string };
+type Restarted = { status?: string };
 
 /** The status of the response is 200 even if every node has failed. */
 function failures({ results }: Results, nodes: string[], mustRun: boolean): string[] {
@@ -43,8 +43,7 @@ export async function planRestart(service: string, possible: string[], others: s
     const response = await post<Results>(target);
     const failed = failures(response, nodes, true);
     if (failed.length > 0) throw new ApiError({ title: t('partly', { n: nodes.length - failed.length, total: nodes.length }), status: 409, detail: failed.join('; ') });
-    const kills = response.results.flatMap((row) => ((row.result as Restarted).killed ? `${row.node_id}: ${(row.result as Restarted).killed}` : []));
-    done([t('done', { service, nodes: nodes.join(', ') }), ...kills].join(' '));
+    done(t('done', { service, nodes: nodes.join(', ') }));
   };
   const choose = (node: string) => void planRestart(service, possible, others, done, node).catch(() => {}); // `run` tries again, and shows the error
   ask({

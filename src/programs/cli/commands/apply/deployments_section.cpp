@@ -44,9 +44,8 @@ void add_lagging_copies(const Value& page, ApplyPlan& outcome) {
     if (node["why_shared"].is_string())
       outcome.warnings.push_back(
           fmt::format("{} shares the node's account on {}: {}", object, id, node["why_shared"].as_string()));
-    for (const char* warning : {"late_traffic", "killed"})
-      if (node[warning].is_string())
-        outcome.warnings.push_back(fmt::format("{} on {}: {}", object, id, node[warning].as_string()));
+    if (node["late_traffic"].is_string())
+      outcome.warnings.push_back(fmt::format("{} on {}: {}", object, id, node["late_traffic"].as_string()));
   }
   for (const std::string& problem : listed_names(page["proxy_problems"]))
     outcome.remainders.push_back({Remainder::Kind::differs, object, problem});
@@ -206,6 +205,8 @@ class DeploymentsSection final : public FileSection {
     if (outcome.remainders.size() == known && (is_removal || (*page)["rollout"]["status"] == Value("done")))
       for (const std::string& unmet : listed_names((*page)["unmet"]))
         outcome.remainders.push_back({Remainder::Kind::differs, "deployment " + service, unmet});
+    for (const std::string& harm : listed_names((*page)["harm"]))
+      outcome.remainders.push_back({Remainder::Kind::differs, "deployment " + service, harm});
     const Value& rollout = (*page)["rollout"];
     if (is_removal) return {};
     if (rollout["status"] == Value("done")) {

@@ -353,8 +353,7 @@ std::string copy_warnings(const Value& deployment) {
     if (number_at(node, "step") == 0 || is_pending(node) || node["wanted"].is_null()) continue;
     const std::string name = cell_text(node["node_id"]);
     if (node["edits"].is_string()) notes[edits_note(node)].push_back(name);
-    for (const char* warning : {"late_traffic", "killed"})
-      if (node[warning].is_string()) notes[cell_text(node[warning])].push_back(name);
+    if (node["late_traffic"].is_string()) notes[cell_text(node["late_traffic"])].push_back(name);
   }
   std::string text;
   for (const auto& [note, names] : notes)
@@ -428,9 +427,11 @@ std::vector<std::string> pending_removals(const Value& deployment) {
 }
 
 std::vector<std::string> unmet_of(const Value& deployment) {
-  if (deployment["unmet"].is_array()) return listed_names(deployment["unmet"]);
-  // A node of release 1.5.0 gives no verdict.
-  std::vector<std::string> unmet = listed_names(deployment["proxy_problems"]);
+  std::vector<std::string> unmet = listed_names(deployment["harm"]);
+  const bool has_verdict = deployment["unmet"].is_array();  // a node of release 1.5.0 gives none
+  std::ranges::move(listed_names(deployment[has_verdict ? "unmet" : "proxy_problems"]),
+                    std::back_inserter(unmet));
+  if (has_verdict) return unmet;
   if (const Value& shortfall = deployment["copies"]["shortfall"]; shortfall.is_string())
     unmet.push_back(cell_text(shortfall));
   const auto is_behind = [](const Value& node) { return is_left_out(node) || is_silent_copy(node); };

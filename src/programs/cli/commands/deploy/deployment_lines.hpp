@@ -40,7 +40,7 @@ class DeploymentLines {
 [[nodiscard]] bool is_rolling(const Value& deployment);
 /// 0 when the rollout is done and nothing is unmet, and otherwise 7.
 [[nodiscard]] int rollout_exit_code(const Value& deployment);
-/// What has not happened of the last request, as the node says.
+/// What has not happened of the last request, and the harm that it has done, as the node says.
 [[nodiscard]] std::vector<std::string> unmet_of(const Value& deployment);
 [[nodiscard]] bool is_incomplete(const Value& deployment);
 /// Whether the node with this row of the deployment is off.

@@ -23,7 +23,6 @@ std::string outcome_line(const std::string& name, const Value& response) {
   if (!response["generation"].is_null()) line += ", generation " + cell_text(response["generation"]);
   if (const Value& reason = response["reason"]; reason.is_string())
     line += ": " + cell_text(Value(reason.as_string().substr(0, reason.as_string().find('\n'))));
-  if (response["killed"].is_string()) line += "; warning: " + cell_text(response["killed"]);
   return line;
 }
 
