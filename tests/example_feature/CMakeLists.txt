@@ -1,4 +1,4 @@
-# The feature that CONTRIBUTING.md shows, in a real node.
+# The feature that docs/extending.md shows, in a real node.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 add_executable(p2p_notes_node main.cpp notes_feature.cpp)
 target_link_libraries(p2p_notes_node PRIVATE p2p_node p2p_system GTest::gmock)

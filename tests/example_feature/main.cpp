@@ -1,4 +1,4 @@
-// A node with the example feature of CONTRIBUTING.md. It reads only the options that tests/testbed/local/node.py passes.
+// A node with the example feature of docs/extending.md. It reads only the options that tests/testbed/local/node.py passes.
 #include <csignal>
 #include <cstdio>
 #include <exception>

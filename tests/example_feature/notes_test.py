@@ -1,4 +1,4 @@
-"""The example feature of CONTRIBUTING.md, and with it change_route and a table of documents."""
+"""The example feature of docs/extending.md, and with it change_route and a table of documents."""
 
 import json
 import pathlib
@@ -17,8 +17,8 @@ NOTE = {"name": "door", "text": "left", "password": SECRET}
 class Page(unittest.TestCase):
     def test_it_shows_the_whole_compiled_file_in_under_100_lines(self) -> None:
         code = (HERE / "notes_feature.cpp").read_text()
-        self.assertTrue(f"\n```cpp\n{code}```\n" in (HERE.parents[1] / "CONTRIBUTING.md").read_text(),
-                        "copy notes_feature.cpp into CONTRIBUTING.md")
+        self.assertTrue(f"\n```cpp\n{code}```\n" in (HERE.parents[1] / "docs/extending.md").read_text(),
+                        "copy notes_feature.cpp into docs/extending.md")
         self.assertLess(code.count("\n"), 100)
 
 

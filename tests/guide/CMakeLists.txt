@@ -12,7 +12,7 @@ file(GLOB readmes CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOU
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/*.md)
 # These have nothing to run.
 list(FILTER pages EXCLUDE REGEX "^docs/(adr/|protocol/)")
-list(FILTER pages EXCLUDE REGEX "^docs/(README|start|services|machines|operating|reference|internals|glossary)\\.md$")
+list(FILTER pages EXCLUDE REGEX "^docs/(README|start|services|machines|operating|reference|internals|glossary|extending)\\.md$")
 foreach(guide ${pages} ${readmes})
   string(REGEX REPLACE "^docs/(guide/)?|\\.md$" "" name ${guide})
   string(REPLACE "/" "." name ${name})
