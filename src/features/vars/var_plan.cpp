@@ -120,7 +120,7 @@ Result<void> take_stored_value(VarEntry& entry, const VarEntry* old, bool is_los
 Result<void> check_vars_match(const VarRequest& request, const VarTable& table) {
   if (!request.if_version.empty()) {
     if (request.entries.size() != 1)
-      return invalid_var("if_version: it applies to one entry; send only that one");
+      return fail(Errc::invalid_params, "if_version: it applies to one entry; send only that one");
     const VarEntry* const old = find_var(table.entries, request.entries.front());
     const std::string current =
         old == nullptr || old->is_removed ? std::string(absent_digest) : std::to_string(old->version);

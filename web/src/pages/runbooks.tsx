@@ -1,7 +1,7 @@
 // Saved jobs: their list, and for each a form, its schedule and its jobs. The node checks the parameters.
 import { useState } from 'preact/hooks';
 
-import { get, path, post, query, type Schemas } from '../api/api.ts';
+import { path, post, query, type Schemas } from '../api/api.ts';
 import { wordsOf } from '../machines/globs.ts';
 import { planJob, startAsPlanned } from '../jobs/jobs.ts';
 import { useAction } from '../parts/action.ts';
