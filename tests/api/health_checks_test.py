@@ -4,6 +4,7 @@ import json
 import os
 import signal
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from event_stream import stream
 from health_kit import QUICK_CHECKS, SHOP, UNHEALTHY, HealthCase
@@ -89,12 +90,14 @@ class Checks(HealthCase):
         self.bad.wait_service("shop", lambda service: "warning" not in service["health"])
 
     def start_cold(self, node):
-        """Starts the copy again, with calls and checks that fail."""
+        """Starts the copy again, with calls and checks that fail. Returns the command, which waits for the warm-up."""
         self.assertEqual(self.cli("service", "disable", "shop", "--node", node.id, "--yes")[0], 0)
         until(lambda: self.skipped(self.entry).get(node.id) not in (None, "unhealthy"), "it is withdrawn")
         self.file(node, "health").write_text("False")
         self.file(node, "broken").touch()
-        self.assertEqual(self.cli("service", "enable", "shop", "--node", node.id)[0], 0)
+        enabling = ThreadPoolExecutor().submit(self.cli, "service", "enable", "shop", "--node", node.id)
+        node.wait_service("shop", lambda service: service["status"] == "running")
+        return enabling
 
     def test_copies_that_warm_up_get_no_calls_and_are_no_problem(self):
         self.start('interchangeable = true\n[health]\ninterval = "1h"\nwarm_up = "5m"\n')
@@ -107,7 +110,7 @@ class Checks(HealthCase):
             return self.skipped(self.entry).get(cold.id) == "unhealthy"
 
         for cold in self.bad, third:
-            self.start_cold(cold)
+            enabling = self.start_cold(cold)
             until(lambda cold=cold: is_skipped(cold), "it is announced")
         self.assertEqual(self.answers(self.entry, 40, "shop/order"), {self.good.id: 40})
         until(lambda: len(self.lines(third, "checks")) > 3, "more checks")
@@ -118,13 +121,16 @@ class Checks(HealthCase):
             gone.stop()
         self.file(third, "broken").unlink()
         until(lambda: self.answers(self.entry, 4) == {third.id: 4}, "the only copy answers")
+        self.assertFalse(enabling.done())
         self.file(third, "health").unlink()
         self.wait_health(third, "healthy")
+        self.assertEqual(enabling.result()[0], 0)
 
     def test_a_copy_is_unhealthy_when_its_warm_up_has_elapsed(self):
         self.start(QUICK_CHECKS + 'warm_up = "1s"\n')
-        self.start_cold(self.bad)
+        enabling = self.start_cold(self.bad)
         self.wait_listed("1 of 2 copies unhealthy")
+        self.assertEqual(enabling.result()[0], 7)
 
     def test_checks_that_hang_do_not_pile_up(self):
         self.start(QUICK_CHECKS)
