@@ -1,6 +1,7 @@
 // Decodes the envelopes; message_reader.cpp decodes the messages in them.
+#include <zlib.h>
+
 #include "gossip/codec.hpp"
-#include "gossip/crc32.hpp"
 #include "gossip/lzw.hpp"
 #include "gossip/message_reader.hpp"
 
@@ -30,7 +31,8 @@ Result<std::string_view> without_checksum(std::string_view bytes) {
   const std::string_view message = bytes.substr(5);
   const std::uint32_t expected = static_cast<std::uint32_t>(big_endian_16(bytes.substr(1))) << 16 |
                                  static_cast<std::uint32_t>(big_endian_16(bytes.substr(3)));
-  if (crc32(message) != expected) return fail(Errc::parse_error, "damaged gossip packet: wrong checksum");
+  if (::crc32_z(0, reinterpret_cast<const Bytef*>(message.data()), message.size()) != expected)
+    return fail(Errc::parse_error, "damaged gossip packet: wrong checksum");
   return message;
 }
 

@@ -4,6 +4,8 @@
 #include <span>
 #include <utility>
 
+#include <openssl/evp.h>
+
 #include "gossip/msgpack.hpp"
 #include "gossip/serf_core.hpp"
 
@@ -15,15 +17,9 @@ constexpr std::uint8_t max_relays = 5;  // upper limit for the copies of a respo
 constexpr char filter_by_name = 0;
 
 std::string base64(std::string_view bytes) {
-  constexpr std::string_view digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    std::uint32_t group = 0;
-    for (std::size_t i = 0; i < 3; ++i)
-      group = group << 8 | (at + i < bytes.size() ? static_cast<unsigned char>(bytes[at + i]) : 0U);
-    for (std::size_t i = 0; i < 4; ++i)
-      text += at + i > bytes.size() ? '=' : digits[group >> (18 - 6 * i) & 63U];
-  }
+  std::string text((bytes.size() + 2) / 3 * 4, '\0');  // OpenSSL also writes the terminating zero
+  ::EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                    reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
   return text;
 }
 

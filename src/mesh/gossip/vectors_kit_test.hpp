@@ -6,8 +6,9 @@
 #include <string>
 #include <vector>
 
+#include <zlib.h>
+
 #include "base/json/json.hpp"
-#include "gossip/crc32.hpp"
 #include "gossip/msgpack.hpp"
 #include "testing/lzw_encoder.hpp"
 
@@ -59,7 +60,9 @@ inline std::vector<Vector> all() {
 /// Envelopes that this node reads but never writes, in the format of Serf agents.
 inline Bytes with_checksum(const Bytes& message) {
   Bytes bytes("\x0c");
-  for (int shift = 24; shift >= 0; shift -= 8) bytes += static_cast<char>(crc32(message) >> shift);
+  for (int shift = 24; shift >= 0; shift -= 8)
+    bytes += static_cast<char>(::crc32_z(0, reinterpret_cast<const Bytef*>(message.data()), message.size()) >>
+                               shift);
   return bytes + message;
 }
 inline Bytes compressed(const Bytes& message) {
