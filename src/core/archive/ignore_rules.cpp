@@ -14,7 +14,6 @@
 #include "base/files/file_io.hpp"
 #include "base/files/unique_fd.hpp"
 #include "base/text/text_encoding.hpp"
-#include "base/text/utf16.hpp"
 
 namespace p2p {
 namespace {
@@ -121,7 +120,7 @@ Result<IgnoreRules> IgnoreRules::of_folder(const std::filesystem::path& folder) 
 }
 
 Result<void> IgnoreRules::add(std::string_view bytes) {
-  const Result<std::string> decoded = decode_utf16(bytes);
+  const Result<std::string> decoded = decode_text(bytes);
   if (!decoded) return fail(decoded.error());
   std::string_view text = *decoded;
   for (std::size_t number = 1; !text.empty(); ++number) {

@@ -11,6 +11,7 @@
 #include "base/files/file_io.hpp"
 #include "base/files/unique_fd.hpp"
 #include "base/json/json.hpp"
+#include "base/text/text_encoding.hpp"
 #include "facts/collector.hpp"
 
 namespace p2p {
@@ -120,10 +121,8 @@ Result<Collected> collect_local(const std::filesystem::path& folder) {
 Result<FactMap> local_facts_in(std::string_view text, const std::string& group) {
   if (text.size() > max_local_file_bytes)
     return fail(Errc::too_large, fmt::format("larger than {} KiB", max_local_file_bytes / 1024));
-  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
-    return fail(Errc::parse_error, "the file is UTF-16; save it as UTF-8");
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
-  const Result<Value> document = json::parse(text, local_limits);
+  if (is_utf16(text)) return fail(Errc::parse_error, "the file is UTF-16; save it as UTF-8");
+  const Result<Value> document = json::parse(without_byte_order_mark(text), local_limits);
   if (!document) return fail(document.error());
   FactMap facts;
   if (auto added = add_flattened(group, *document, facts); !added) return fail(std::move(added.error()));

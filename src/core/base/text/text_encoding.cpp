@@ -1,8 +1,12 @@
 #include "base/text/text_encoding.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 
 #include <fmt/format.h>
+
+#include <boost/locale/encoding_utf.hpp>
 
 #include "base/text/utf8.hpp"
 
@@ -28,6 +32,24 @@ bool is_utf16(std::string_view bytes) noexcept {
   if (!bytes.starts_with("\xFF\xFE") && !bytes.starts_with("\xFE\xFF")) return false;
   const auto zeros = std::ranges::count(bytes, '\0');  // every other byte of text in most languages
   return bytes.size() == 2 || zeros >= static_cast<std::ptrdiff_t>(bytes.size() / 4);
+}
+
+Result<std::string> decode_text(std::string_view bytes) {
+  if (!bytes.starts_with("\xFF\xFE") && !bytes.starts_with("\xFE\xFF"))
+    return std::string(without_byte_order_mark(bytes));
+  const auto mixed = [] {
+    return fail(Errc::invalid_request, "is a mix of UTF-16 and another encoding; save it as UTF-8");
+  };
+  std::u16string units(bytes.size() / 2, u'\0');
+  std::memcpy(units.data(), bytes.data(), units.size() * 2);
+  if (units.front() != u'\uFEFF') std::ranges::transform(units, units.begin(), &std::byteswap<char16_t>);
+  // `echo x >> file` appends UTF-8, whose line feed is then half of a unit.
+  if (bytes.size() % 2 != 0 || (bytes.back() == '\n' && units.back() != u'\n')) return mixed();
+  try {
+    return boost::locale::conv::utf_to_utf<char>(units.substr(1), boost::locale::conv::stop);
+  } catch (const boost::locale::conv::conversion_error&) {
+    return mixed();
+  }
 }
 
 std::string encoding_error(std::string_view bytes) {

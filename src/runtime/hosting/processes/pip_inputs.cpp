@@ -10,6 +10,7 @@
 
 #include "base/files/read_text.hpp"
 #include "base/secrets/digest.hpp"
+#include "base/text/text_encoding.hpp"
 #include "hosting/folder/service_source.hpp"
 
 namespace p2p {
@@ -25,12 +26,9 @@ std::string_view trimmed_words(std::string_view text) {
   return text.substr(first, text.find_last_not_of(blanks) - first + 1);
 }
 
-/// PowerShell writes UTF-16 with a byte order mark. Only its ASCII characters matter here.
+/// A file that cannot be decoded is left for pip to refuse.
 std::string plain_text(std::string_view text) {
-  const bool utf8 = text.starts_with("\xEF\xBB\xBF");
-  const bool utf16 = text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF");
-  std::string plain(text.substr(utf8 ? 3 : utf16 ? 2 : 0));
-  if (utf16) std::erase(plain, '\0');
+  std::string plain = decode_text(text).value_or(std::string(text));
   for (std::size_t i = 0; i + 1 < plain.size(); ++i)
     if (plain[i] == '\r' && plain[i + 1] != '\n') plain[i] = '\n';  // for pip, a lone CR ends a line too
   std::erase(plain, '\r');

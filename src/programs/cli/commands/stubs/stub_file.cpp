@@ -8,7 +8,7 @@
 
 #include "base/files/file_io.hpp"
 #include "base/files/staged_file.hpp"
-#include "base/text/utf16.hpp"
+#include "base/text/text_encoding.hpp"
 
 namespace p2p::stubs {
 namespace {
@@ -39,8 +39,7 @@ Result<std::string> read_stub_file(const std::string& path, std::string_view com
   if (!S_ISREG(facts.st_mode) || facts.st_size > max_stub_file) return foreign_file(path);
   const Result<std::string> bytes = read_at(file.get(), 0, static_cast<std::size_t>(facts.st_size), path);
   if (!bytes) return path_error(bytes.error());
-  std::string text = decode_utf16(*bytes).value_or(*bytes);
-  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
+  std::string text = decode_text(*bytes).value_or(*bytes);
   std::erase(text, '\r');
   if (!text.empty() && !text.starts_with(first_line(comment))) return foreign_file(path);
   return text;

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/text_encoding.hpp"
 #include "base/text/trimmed.hpp"
-#include "base/text/utf16.hpp"
 #include "base/text/utf8.hpp"
 #include "cli/commands/vars/env_remarks.hpp"
 #include "model/var_name.hpp"
@@ -188,7 +188,7 @@ class EnvReader {
 }  // namespace
 
 Result<EnvFile> EnvFile::parse(std::string_view bytes) {
-  const Result<std::string> text = decode_utf16(bytes);
+  const Result<std::string> text = decode_text(bytes);
   if (!text) return fail(text.error());
   if (text->contains('\0'))
     return fail(Errc::invalid_params, "is binary, or UTF-16 without a byte order mark; save it as UTF-8");

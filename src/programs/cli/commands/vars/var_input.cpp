@@ -7,7 +7,6 @@
 #include "base/files/file_io.hpp"
 #include "base/interrupted.hpp"
 #include "base/text/text_encoding.hpp"
-#include "base/text/utf16.hpp"
 #include "cli/connection/secret_file.hpp"
 
 namespace p2p {
@@ -62,8 +61,8 @@ Result<std::string> read_var_input(Terminal& terminal, const std::string& name) 
   const Result<std::string> bytes = terminal.info().in_is_terminal ? prompt_for_value(terminal, name)
                                                                    : read_file_or_stdin("-", max_var_input);
   if (!bytes) return bytes;
-  std::string value(
-      without_byte_order_mark(is_utf16(*bytes) ? decode_utf16(*bytes).value_or(*bytes) : *bytes));
+  std::string value(is_utf16(*bytes) ? decode_text(*bytes).value_or(*bytes)
+                                     : without_byte_order_mark(*bytes));
   if (value.ends_with('\n') && value.find('\n') == value.size() - 1)
     value.resize(value.size() - (value.ends_with("\r\n") ? 2 : 1));
   if (value.find_first_not_of("\r\n") != value.npos) return value;
