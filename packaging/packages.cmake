@@ -10,10 +10,10 @@ set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${CPACK_P2P_LIBRARIES})
 # dpkg-shlibdeps sees neither libarchive and SQLite, which are loaded on first use, nor that packed relocations need glibc 2.36.
-set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_DEPENDS "adduser, libarchive13, libc6 (>= 2.36), libsqlite3-0, python3 (>= 3.11), tzdata")
+set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_DEPENDS "adduser, libarchive13, libc6 (>= 2.36), libcurl4, libsqlite3-0, python3 (>= 3.11), tzdata")
 # For services with a requirements.txt, for logins in the Python client, for webhooks and for single sign-on. A node needs none
-# of them. The two libraries are not required, so that a machine without a mirror can upgrade (ADR 0063).
-set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_RECOMMENDS "python3-venv, python3-cryptography, ca-certificates, libcjose0, libcurl4")
+# of them, so a machine without a mirror can upgrade.
+set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_RECOMMENDS "python3-venv, python3-cryptography, ca-certificates, libcjose0")
 set(CPACK_DEBIAN_P2P-ADMIN_PACKAGE_SUGGESTS "p2p-admin-dev, curl, etcd-server, libpam-systemd, nodejs, redis-server, restic")
 set(CPACK_DEBIAN_P2P-ADMIN_DESCRIPTION "commands and remote calls on a fleet of machines
 One program runs on every machine. It finds the others, runs the services that

@@ -1,4 +1,4 @@
-"""Requests to outside servers, with and without libcurl: nginx, tinyproxy, and servers that misbehave."""
+"""Requests to outside servers, such as nginx, tinyproxy, and servers that misbehave."""
 
 import contextlib
 import json
@@ -41,16 +41,12 @@ def is_listening(port):
         return client.connect_ex((LOOP, port)) == 0
 
 
-class WithLibcurl(ClusterCase):
+class Outside(ClusterCase):
     env = QUICK
-    has_libcurl, protocol = True, "HTTP/2.0"
-
-    def libraries(self):
-        return {}
 
     def begin(self, **env):
         no_proxy = dict.fromkeys(("HTTPS_PROXY", "https_proxy", "NO_PROXY", "no_proxy"), "")
-        self.node = self.coordinator(env={**no_proxy, **self.libraries(), **env})
+        self.node = self.coordinator(env={**no_proxy, **env})
 
     def send(self, url):
         """Returns the error, or an empty text."""
@@ -106,7 +102,7 @@ class WithLibcurl(ClusterCase):
         self.assertIn("307", self.send(url + "/moved"))
         self.assertEqual([self.send(url + path), self.send(f"http://localhost:{self.plain}{path}")], ["", ""])
         self.assertEqual([row[:3] for row in self.requests(3)],
-                         [[self.protocol, "/moved", ""], [self.protocol, path, ""], ["HTTP/1.1", path, ""]])
+                         [["HTTP/2.0", "/moved", ""], ["HTTP/2.0", path, ""], ["HTTP/1.1", path, ""]])
         self.assertIn("certificate", self.send(f"https://{LOOP}:{self.tls}/"))
 
     def test_only_https_uses_the_proxy_and_its_status_is_not_the_receivers(self):
@@ -144,7 +140,6 @@ class WithLibcurl(ClusterCase):
                            (self.serve(b"HTTP/x\r\n\r\n"), "invalid HTTP")):
             self.assertIn(cause, error := self.send(url))
             self.assertNotRegex(error, rf"hidden|localhost|{LOOP}|\d{{4}}")
-            self.assertEqual("tried without libcurl4" in error, not self.has_libcurl)
 
     def test_traces_use_their_own_ca_and_no_proxy(self):
         self.begin(OTEL_EXPORTER_OTLP_ENDPOINT=self.nginx(), OTEL_EXPORTER_OTLP_CERTIFICATE=self.ca, OTEL_BSP_SCHEDULE_DELAY="20",
@@ -152,8 +147,8 @@ class WithLibcurl(ClusterCase):
         for count in (1, 2):
             self.node.call("system/ping")
             rows = self.requests(count)
-        self.assertEqual(rows[0][:2], [self.protocol, "/v1/traces"])
-        self.assertEqual(rows[0][3] == rows[1][3], self.has_libcurl, "the connection is kept")
+        self.assertEqual(rows[0][:2], ["HTTP/2.0", "/v1/traces"])
+        self.assertEqual(rows[0][3], rows[1][3], "the connection is kept")
 
     def test_a_silent_server_holds_up_neither_another_nor_the_shutdown(self):
         silent = self.enterContext(socket.create_server((LOOP, 0)))
@@ -165,24 +160,20 @@ class WithLibcurl(ClusterCase):
                        {"name": "pulse", "url": f"http://{LOOP}:{silent.getsockname()[1]}", "heartbeat_ms": 1000})
         with silent.accept()[0]:
             began = time.monotonic()
-            self.assertEqual("libcurl" in maps.read_text(), self.has_libcurl)
+            self.assertIn("libcurl", maps.read_text())
             self.assertEqual(self.send(self.serve(OK + b"\r\n")), "")
             self.assertEqual(self.node.stop(), 0)
             self.assertLess(time.monotonic() - began, 13, "the timeout of a webhook is 15 seconds")
 
-    def test_doctor_mentions_libcurl_only_if_it_is_missing(self):
-        self.begin()
-        _, out, _ = harness.run_program(self.folders, "doctor",
-                                        env={**self.libraries(), "P2P_COORD": f"{LOOP}:{self.node.port}", "REDIS_URL": ""})
-        self.assertEqual("apt install libcurl4" in out, not self.has_libcurl, out)
-
-
-class WithoutLibcurl(WithLibcurl):
-    has_libcurl, protocol = False, "HTTP/1.1"
-
-    def libraries(self):
+    def test_a_damaged_libcurl_is_named(self):
         (self.folders.path / "libcurl.so.4").write_text("not a library")
-        return {"LD_LIBRARY_PATH": str(self.folders.path)}
+        damaged = {"LD_LIBRARY_PATH": str(self.folders.path)}
+        self.begin(**damaged)
+        self.assertIn("libcurl cannot be loaded", self.send(f"http://{LOOP}:{free_port()}/hidden"))
+        for env in damaged, {}:
+            _, out, _ = harness.run_program(self.folders, "doctor",
+                                            env={**env, "P2P_COORD": f"{LOOP}:{self.node.port}", "REDIS_URL": ""})
+            self.assertEqual("apt install libcurl4" in out, bool(env), out)
 
 
 if __name__ == "__main__":

@@ -13,12 +13,7 @@ struct OutsideHttp::Shared : std::enable_shared_from_this<Shared> {
   explicit Shared(Executor& executor) : loop(executor) {}
 
   Result<OutsideResponse> transfer(const OutsideRequest& request) {
-    if (const Result<void> loaded = load_libcurl(); !loaded) {
-      Result<OutsideResponse> response = transfer_without_libcurl(request);
-      if (response) return response;
-      return fail(response.error().code(),
-                  response.error().message() + " (tried without libcurl4; `p2p_admin doctor` says why)");
-    }
+    if (const Result<void> loaded = load_libcurl(); !loaded) return fail(loaded.error());
     CurlHandle handle = request.keeps_connection ? exchange_kept(nullptr) : nullptr;
     Result<OutsideResponse> response = transfer_with_libcurl(request, handle, is_cancelled);
     // After a failure the name is resolved again, as the server may have moved.

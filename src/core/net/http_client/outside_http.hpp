@@ -54,7 +54,7 @@ class OutsideHttp {
   /// An error names the cause ("cannot connect: connection refused") and contains no part of the URL.
   void send(OutsideRequest request, Done done);
 
-  /// Loads libcurl, or says why that fails. Without it, requests are made with the nodes' own client.
+  /// Loads libcurl, or says why that fails.
   [[nodiscard]] static Result<void> check_libcurl();
 
  private:

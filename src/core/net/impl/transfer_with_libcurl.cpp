@@ -13,6 +13,24 @@
 namespace p2p {
 namespace {
 
+/// How long the rest of a response may take after its status.
+constexpr std::chrono::seconds outside_body_time{3};
+
+std::optional<HttpProxy> proxy_of(const OutsideRequest& request) {
+  return request.is_https ? request.proxies.proxy_for(request.server) : std::nullopt;
+}
+
+/// False if not all of `piece` has room.
+bool add_to_body(OutsideResponse& response, std::string_view piece, std::size_t max_body) {
+  const std::size_t room = max_body - response.body.size();
+  response.body += piece.substr(0, room);
+  return piece.size() <= room;
+}
+
+Error no_response_to(const OutsideRequest& request) {
+  return {Errc::timeout, "no response within " + std::to_string(request.timeout.count()) + " ms"};
+}
+
 class CurlTransfer {
  public:
   CurlTransfer(void* handle, const OutsideRequest& request, const std::atomic<bool>& is_cancelled)

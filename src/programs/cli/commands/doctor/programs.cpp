@@ -83,8 +83,7 @@ void check_compiler(Loop& loop, const std::string& program, DoctorReport& report
 
 void check_libcurl(DoctorReport& report) {
   if (const Result<void> loaded = OutsideHttp::check_libcurl(); !loaded)
-    report.warn("libcurl",
-                loaded.error().message() + ": webhooks and traces use a simpler client, without HTTP/2",
+    report.fail("libcurl", loaded.error().message() + ": webhooks, traces and single sign-on do not work",
                 "apt install libcurl4");
 }
 
