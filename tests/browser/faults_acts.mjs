@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { callOn, cli, closeAfterErrors, dialog, line, until } from './faults_kit.mjs';
-import { api, button, checkLook, close, open, row } from './page.mjs';
+import { api, button, checkLook, close, closeAfterRefusals, open, row } from './page.mjs';
 
 const jobCount = async (page) => (await api(page, 'GET', '/jobs')).total;
 
@@ -48,7 +48,7 @@ test('a runbook that has changed since it was shown does not start', async () =>
   await button(dialog(page), 'Run on 1 node').click();
   await dialog(page).getByText('nothing was started').waitFor();
   assert.equal(await jobCount(page), before);
-  await close(page);
+  await closeAfterRefusals(page);
 });
 
 test('the node refuses a mistyped name or exclusion, on every page that selects machines', async () => {

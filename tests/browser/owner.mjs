@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { api, button, checkLook, close, logIn } from './page.mjs';
+import { api, button, checkLook, closeAfterRefusals, logIn } from './page.mjs';
 import { action, addresses, confirm, hashes, region, responses, rollout, versions } from './shop.mjs';
 
 let page;
@@ -68,5 +68,5 @@ test('the page of another service tells her what she lacks', async () => {
   await page.go('services/system');
   await page.getByText('Viewing logs requires the operator role.').waitFor();
   assert.ok(await action(page, 'Restart').isDisabled());
-  await close(page);
+  await closeAfterRefusals(page);
 });

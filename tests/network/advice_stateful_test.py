@@ -84,6 +84,17 @@ class Stateful(AdviceCase):
         shutil.rmtree(self.data(name, self.web1))
         self.web1.start("worker")
 
+    def test_data_split_ends_when_the_service_states_that_its_files_are_disposable(self):
+        folder = self.folder("split", 1)
+        (folder / "main.py").write_text(f"VERSION, STOP = 1, 0\n{SERVICE}")
+        (folder / "service.toml").write_text("")
+        self.ctl.run("deploy", folder, "--node", "ctl,web1", "--healthy-for", "0s")
+        self.addCleanup(self.ctl.run, "deploy", "rm", "split", "--yes")
+        advice = self.see("data_split", "split")
+        (folder / "service.toml").write_text("stateful = false\n")
+        self.follow(advice, "deploy", FOLDER=folder)
+        self.assert_ended("split")
+
     def test_a_program_with_an_automatic_port_is_alone_in_every_kind_of_restart(self):
         self.ctl.run("var", "set", "MODE=1", "--plain", "--node", "ctl,web1", "--for", "auto", "--yes")
         options = {"source": PROGRAM, "top": 'vars = { MODE = "MODE" }'}

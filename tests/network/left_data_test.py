@@ -189,7 +189,12 @@ class Plans(DataCase):
         for machine in self.web1, self.web2:
             self.assertTrue((self.data(machine, "pair") / "schema").exists())
 
+
+class RestartedWriter(DataCase):
+    """It counts the writes of the table, so it has a cluster in which no other test's services are still being removed."""
+
     def test_a_restarted_writer_remembers_a_machine_that_is_off_and_notices_its_new_disk(self):
+        self.ctl, self.web2 = self.enterContext(cluster("ctl", "web2")).all.values()
         for name in "ledger", "intact":
             self.deploy(self.folder(name, "eager"), "--node", "web2")
             self.wait_until_remembered(name, "web2")

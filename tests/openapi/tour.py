@@ -237,7 +237,7 @@ class Tour:
             self.use(operation, "shop", query="node=web")
         self.use("disableService", "broken")
         self.ctl.write("vault/service.toml", 'stateful = true\n[program]\nrun = ["sleep", "600"]')
-        self.ctl.run("deploy", "/vault", "--node", "web", "--healthy-for", "0s")
+        self.ctl.run("deploy", "/vault", "--node", "web", "--healthy-for", "0s", "--accept", "data:vault")  # one node is off
         for operation in ("moveStatefulCopy", "acceptDataLoss"):
             self.use(operation, "vault", node="ctl")
         self.use("rollBackDeployment", "shop")

@@ -66,7 +66,7 @@ class Run(BaseService):
         node = http.client.HTTPConnection("127.0.0.1", 8001, timeout=20)
         node.request("POST", route, json.dumps({"node_id": "probe"}), {"Content-Type": "application/json", "X-P2P-CSRF": "1"})
         response = node.getresponse()
-        return {"status": response.status, "token": b"eyJ" in response.read() or "eyJ" in response.getheader("Set-Cookie", "")}
+        return {"status": response.status, "token": b"eyJ" in response.read() or bool(response.getheader("Set-Cookie"))}
 
     @service_method(public=True)
     async def ask(self, service: str, method: str, arguments: dict) -> dict:
