@@ -1,5 +1,6 @@
 #include "testing/cluster/seeds.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 
@@ -95,7 +96,10 @@ int run_seeds(const Simulation& simulation, std::span<char*> arguments) {
   if (words.empty()) {
     const SystemClock clock;
     return run_as_test(simulation, [&, end = clock.now() + usual_run_time](const Totals& totals) {
-      return totals.seeds < simulation.least_seeds || clock.now() < end;
+      // Any change of the node alters what the first seeds do, so a situation may need a few more.
+      const auto has_occurred = [&](const std::string& each) { return totals.situations.contains(each); };
+      const bool is_complete = std::ranges::all_of(simulation.situations, has_occurred);
+      return totals.seeds < simulation.least_seeds * (is_complete ? 1 : 4) || clock.now() < end;
     });
   }
   if (words.size() == 1 && words[0] == "--long")
