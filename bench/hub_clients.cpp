@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/json/json.hpp"
+#include "model/protocol_level.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/sockets/byte_stream.hpp"
 #include "net/sockets/dial_host.hpp"
@@ -120,6 +121,7 @@ class LightNode final : private HttpHandler, private ByteStreamListener {
     self.id = id_;
     self.tags = cluster_.tags;
     self.tags.set("inst", instance_);
+    self.tags.set("proto_level", std::to_string(protocol_level));
     control_->send(encode_tunnel_message({{"type", "row"}, {"row", member_row(self)}}));
   }
   void flush() {

@@ -88,7 +88,7 @@ def replaced_by(hashes: list[str]) -> list[Package]:
 def check_downgrade(old: Package) -> None:
     """Prints what the earlier version ignores, and raises if it cannot take over."""
     services = {folder: runs for node in nodes.running() for folder, runs in node.services().items()}
-    downgrade = Downgrade(old.version, FORMAT.state_check(old), nodes.STATE, nodes.SETTINGS, services)
+    downgrade = Downgrade(old.version, FORMAT.state_check(old), nodes.STATE, services)
     with nodes.as_owner():
         for loss in downgrade.losses():
             say(loss)

@@ -4,8 +4,7 @@ import pathlib
 import shutil
 import unittest
 
-from testbed.local.hosts import python_service
-from testbed.local.node import Folders, Node, main, run_program, write
+from testbed.local.node import Folders, Node, main
 
 
 class FirstStart(unittest.TestCase):
@@ -19,22 +18,6 @@ class FirstStart(unittest.TestCase):
         services = node.get("/local/services").json["services"]
         states = {name: each["status"] for name, each in services.items()}
         self.assertEqual(states, {"system": "running", "test_monitoring": "running"})
-
-    def test_only_an_upgraded_installation_is_warned_that_copies_prevent_a_downgrade(self) -> None:
-        node = Node()
-        self.addCleanup(node.close)
-        (node.folders.path / "shop").mkdir()
-        write(node.folders.path / "shop/main.py", python_service()["main.py"])
-
-        def plan() -> str:
-            code, text, error = run_program(node.folders, "deploy", "shop", "--copies", "1", "--dry-run",
-                                            "--coord", f"{node.host}:{node.port}")
-            self.assertEqual(code, 0, error)
-            return text + error
-
-        self.assertNotIn("downgrade", plan())
-        (node.folders.state / "format-4.allowed").unlink()
-        self.assertIn("prevents a downgrade", plan())
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ import os
 import shutil
 import subprocess
 
-from session import StubNode, problem, run
+from session import run
 from testbed.local.cluster_kit import QUICK, ClusterCase
 from testbed.local.node import Node, main
 from testbed.wire import LOOP, until
@@ -140,12 +140,6 @@ class OneNode(ClusterCase):
         (self.folders.path / "facts.d").mkdir(mode=0o755)
         (self.folders.path / "facts.d" / "rack.json").write_text("7")
         until(lambda: node.get("/cluster/facts?where=local.rack%3D7").json["total"] == 1, node.log)
-
-    def test_a_node_of_an_older_release_is_named(self):
-        with StubNode(lambda *_: (404, problem("not_found", 404))) as stub:
-            done = run(self.folders, "facts", "--coord", stub.at)
-        self.assertNotEqual(done.code, 0)
-        self.assertIn("runs an older release, which has no facts", done.err)
 
 
 if __name__ == "__main__":

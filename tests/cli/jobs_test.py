@@ -95,21 +95,6 @@ class Jobs(Fleet):
         with StubNode(answer) as node:
             self.assertIn("0 of 1 ok, 1 unknown", self.cli("broadcast", "shop.order", "-y", "--coord", node.at).out)
 
-    def test_the_options_for_services_are_not_dropped_for_an_older_node(self):
-        def answer(method, path, body):
-            if method == "GET":
-                return 200, {"nodes": [{"node_id": "a", "status": "alive", "labels": {}}], "hubs": []}
-            self.assertTrue({"keep_available", "ignore_services"} & json.loads(body).keys(), path)
-            return 400, {"code": "invalid_request", "detail": "unknown member keep_available"}
-
-        restarts = ("reboot -y", "patch --reboot -y", "upgrade rollback -y", "jobs retry abc-a")
-        with StubNode(answer) as node:
-            for flag in ("--ignore-services", "--keep-available"):
-                for command in restarts:
-                    refused = self.cli(*command.split(), flag, "--coord", node.at)
-                    self.assertNotEqual(refused.code, 0, command)
-                    self.assertRegex(refused.err, "runs an earlier release, which lacks (it|one of the options)", command)
-
     def test_release_1_5_0_gets_an_acceptance_in_its_own_terms_or_not_at_all(self):
         planned = []
 
@@ -141,21 +126,6 @@ class Jobs(Fleet):
                                  f"(?s)warning: planned.*1 of 1 ok, 1 with warnings\n  a: warning: {outage}")
             self.assertIn(outage, self.works("jobs", "show", "abc-a", "--coord", node.at).err)
             self.assertIn("warnings on 1 machine", self.works("jobs", "--coord", node.at).out)
-
-    def test_an_older_node_reboots_its_coordinators_one_at_a_time(self):
-        def answer(method, path, body):
-            if path != "/jobs":
-                rows = [{"node_id": name, "role": "coordinator", "status": "alive", "self": name == "c"} for name in "abc"]
-                return 200, {"nodes": rows, "hubs": []}
-            request = json.loads(body)
-            if "allow_outage" in request:
-                return 400, {"code": "invalid_request", "detail": "unknown member allow_outage"}
-            rows = [{"node_id": name, "status": "waiting"} for name in "abc"]
-            return 200, {"nodes": rows, "batch_size": 2, "last": "c", "first": request.get("first")}
-
-        with StubNode(answer) as node:
-            plan = self.works("reboot", "--batch", "2", "--dry-run", "--coord", node.at)
-        self.assertEqual(plan.lines[1:], ["alone    a", "alone    b", "last     c, which stores the job"])
 
 
 if __name__ == "__main__":

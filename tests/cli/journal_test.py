@@ -3,7 +3,7 @@
 import pathlib
 import unittest
 
-from session import StubNode, problem, run, start
+from session import StubNode, run, start
 from testbed.local.node import Folders, Node, main
 from testbed.wire import LOOP, until
 
@@ -88,15 +88,6 @@ class Journal(unittest.TestCase):
         with StubNode(lambda *_: (200, row, {"Content-Type": "application/x-ndjson"})) as stub:
             done = self.logs("--journal", "-f", "--coord", stub.at)
         self.assertIn("--- web-2 is not followed for now: it cannot be reached ---\n", done.err)
-
-    def test_older_releases_are_named(self):
-        page = {"entries": [], "nodes": [{"node_id": "old-1", "outcome": "no_such_method"}], "next_cursor": None}
-        for response, text in (((404, problem("not_found", 404)), "runs an older release that cannot read journals"),
-                               ((200, page), "not included: old-1: it runs an older release that cannot read")):
-            with StubNode(lambda *_, response=response: response) as stub:
-                done = self.logs("--journal", "--coord", stub.at)
-            self.assertNotEqual(done.code, 0)
-            self.assertIn(text, done.err)
 
 
 if __name__ == "__main__":

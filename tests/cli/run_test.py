@@ -4,7 +4,7 @@ import json
 import signal
 
 from fleet import Fleet
-from session import ESCAPE, StubNode, problem, run, start
+from session import ESCAPE, run, start
 from testbed.local.node import main
 from testbed.wire import until
 
@@ -39,23 +39,6 @@ class Runs(Fleet):
         self.path("go-on").touch()
         screen.wait_for(r"\| done.*1 of 1 ok")
         self.assertEqual(screen.end(), 0)
-
-    def test_an_earlier_release_that_cannot_list_its_nodes_causes_a_warning(self):
-        def answer(_, path, body):
-            if path.startswith("/jobs?"):
-                return 400, problem("invalid_request", 400, "unknown query parameter follow")
-            if path != "/jobs":
-                return 503, problem("unavailable", 503)
-            if b'"env"' in body:
-                return 400, problem("invalid_request", 400, "unknown member env")
-            return 200, {"job_id": "k7m2xq-web-1", "status": "running", "nodes": []}
-
-        with StubNode(answer) as stub:
-            done = run(self.folders, "run", "--coord", stub.at, "--yes", "--detach", "--", "true")
-            self.assertEqual(done.code, 7, done)
-            self.assertIn("warning: the job skips machines that are off, and the list of those machines could not be", done.err)
-            done = run(self.folders, "run", "--coord", stub.at, "--yes", "--env", "HOME", "--", "true")
-            self.assertIn("lacks one of the options that you used; nothing was started", done.err)
 
     def test_equal_outputs_are_shown_once(self):
         done = self.works("run", "--yes", "--group", "--", "echo same")

@@ -2,7 +2,7 @@
 
 import csv
 
-from session import CliCase, StubNode, problem
+from session import CliCase
 from testbed.local.node import main
 from testbed.wire import until
 
@@ -77,18 +77,6 @@ class DryRuns(CliCase):
         self.assertEqual({row["member"]: row["new"] for row in changes},
                          {"status": after["status"], "ctl.status": after["nodes"][0]["status"]})
         self.assertIn("no differences", self.works("jobs", "cancel", job, "--dry-run").out)
-
-    def test_an_earlier_release_is_never_asked_for_the_change(self):
-        def answer(method, path, _):
-            return (200, {}) if method == "GET" else (400, problem("invalid_request", 400, "unknown query parameter dry_run"))
-        with StubNode(answer) as old:
-            for line in ("runbook pause a", "runbook resume a", "runbook rm a", "jobs cancel a-ctl", "notify set a --runbook b",
-                         "notify rm a", "notify mute --node a --for 1h", "notify unmute --all"):
-                done = self.cli("--coord", old.at, *line.split(), "--dry-run")
-                self.assertNotEqual(done.code, 0)
-                self.assertIn("earlier release", done.err)
-            for method, path, _ in old.seen:
-                self.assertTrue(method == "GET" or path == "/auth/token" or path.endswith("?dry_run=true"), path)
 
 
 if __name__ == "__main__":

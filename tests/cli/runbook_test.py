@@ -8,7 +8,7 @@ from typing import Any
 
 import p2p_client as p2p
 import tomllib
-from session import CliCase, Done, StubNode, problem
+from session import CliCase, Done
 from testbed.local.node import Node, main
 from testbed.wire import until
 
@@ -128,11 +128,6 @@ class Runbooks(CliCase):
         self.assertIn("-02-29T02:30", self.works("runbook", "ls", "note").out)
         self.assertIn("loses its schedule", self.note().err)
         self.refused("no runbook", "runbook", "ls", "other")
-
-    def test_an_older_node_is_named_as_the_cause(self) -> None:
-        with StubNode(lambda *_: (404, problem("not_found", 404, "unknown path /runbooks"))) as old:
-            for words in ("runbook ls", "runbook set a -- id", "run --runbook a"):
-                self.refused("lacks runbooks", "--coord", old.at, *words.split())
 
     def test_python_grants_a_runbook_to_services_and_revokes_it(self) -> None:
         with self.assertWarnsRegex(p2p.ClusterWarning, "watcher"):

@@ -139,15 +139,6 @@ class Selectors(Machines):
         done = self.stop("--dry-run", "--role", "worker", "--batch", "2", "-o", "json")
         self.assertEqual((done.json["batches"], self.stopped()), ([["web-1", "web-10"], ["web-2"]], []))
 
-    def test_an_older_node_is_not_sent_a_selector_that_it_would_misread(self):
-        rows = [{"node_id": name, "self": name == "ctl", "status": "alive", "metadata": {}} for name in ("ctl", *self.names)]
-        with StubNode(lambda *_: (200, {"nodes": rows})) as older:
-            for words in ("unit", "stop", "nginx"), ("nodes",), ("service", "reload", "shop"):
-                done = self.cli(*words, "--node", "!web-[1-10]", "--coord", older.at)
-                self.assertEqual(done.code, 2, done)
-                self.assertIn("write --node ctl", done.err)
-            self.assertEqual([path for verb, path, _ in older.seen if verb == "POST" and path != "/auth/token"], [])
-
 
 class MachinesThatAreOff(Machines):
     names = ("a-dead", "b-left", "web-1")

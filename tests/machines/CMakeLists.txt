@@ -37,6 +37,6 @@ p2p_long_test(machines.programs.long 3600 ${CMAKE_COMMAND} -E env P2P_TREE=${PRO
   ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py --long)
 p2p_long_test(machines.program_endings.long 1200 ${CMAKE_COMMAND} -E env P2P_TREE=${PROJECT_BINARY_DIR}
   ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/program_endings_test.py --long)
-# Its first run also builds release 1.3.0.
+# Its first run also builds release 1.5.0.
 p2p_long_test(machines.operations.long 9000 ${CMAKE_COMMAND} -E env P2P_TREE=${PROJECT_BINARY_DIR}
   ${Python3_EXECUTABLE} ${P2P_RUN_TEST} ${CMAKE_CURRENT_SOURCE_DIR}/operations/operations_test.py)

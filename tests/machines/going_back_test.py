@@ -92,23 +92,31 @@ class GoingBack(UpgradeCase):
         ctl = self.ctl = self.cluster(workers=0)[0]
         kept, digest = "/var/lib/p2p_admin-upgrade/previous", ctl.run("sha256sum /var/cache/p2p-admin.deb").out[:64]
         ctl.put(f"{kept}/upgrade.json", json.dumps({"version": version_of(ctl), "hashes": [digest]}))
-        ctl.put(f"{kept}/p2p-admin.deb", package("1.2.0", {"DEBIAN/preinst": "#!/bin/sh\nknown=3\n"}))
-        deploy_shop(ctl, "first", "--copies 1 --replace-unhealthy 5m", 'isolation = "process"')
-        ctl.run("p2p_admin runbook set trim --node '*' --cron @daily -- true && p2p_admin user add ann"
-                " && p2p_admin allow ann runbook:trim --node '*'")
-        ctl.run("p2p_admin notify set ops --runbook trim")
+        deploy_shop(ctl, "first", "--copies 1", 'isolation = "process"\nlimits.threads = 2')
+        ctl.run("p2p_admin runbook set trim --node '*' -- 'ls | wc -l'")
         rollback = f"rollback /var/cache/p2p-admin.deb {QUICK}"
         pid = ctl.run("systemctl show -p MainPID p2p-admin@coordinator").out
-        for text in (self.upgrade(rollback + " --dry-run"), self.upgrade(rollback, code=7).partition(" | ")[2]):
-            for part in ("format 4, and 1.2.0 reads only up to", "audit.service_calls", "secrets: DB", "runbooks: trim",
-                         "schedules: trim", "notifications: ops", "users: ann", "--copies: shop", "remove vars from"):
-                self.assertIn(part, text)
+        for version, parts in (("1.4.0", ["can go back only to 1.5.0"]), ("1.5.0", ["pipelines: trim", "remove limits.threads"])):
+            ctl.put(f"{kept}/p2p-admin.deb", package(version))
+            for text in (self.upgrade(rollback + " --dry-run"), self.upgrade(rollback, code=7).partition(" | ")[2]):
+                for part in parts:
+                    self.assertIn(part, text)
         self.assertEqual(ctl.run("systemctl show -p MainPID p2p-admin@coordinator").out, pid)
 
-        ctl.put(f"{kept}/p2p-admin.deb", package("1.3.0"))
-        ctl.run("sed -i '/^service_calls/d' /etc/p2p_admin/config.toml")
-        self.assertIn("1.3.0 ignores --replace-unhealthy of these deployments: shop", self.upgrade(rollback))
-        self.assertEqual(version_of(ctl), "1.3.0")
+        deploy_shop(ctl, "second", "--copies 1", 'isolation = "process"')
+        self.assertIn("pipelines: trim", self.upgrade(rollback))
+        self.assertEqual(version_of(ctl), "1.5.0")
+
+    def test_a_release_before_1_5_is_replaced_only_while_its_node_is_stopped(self):
+        ctl = self.cluster(workers=0)[0]
+        ctl.run("mv /usr/bin/p2p_admin /root")
+        ctl.put("/usr/bin/p2p_admin", "#!/bin/sh\necho p2p_admin 1.3.0\n")
+        ctl.put("/root/new.deb", package("9.1"))
+        install = "chmod +x /usr/bin/p2p_admin && dpkg --install /root/new.deb 2>&1"
+        self.assertIn("a node of release 1.3.0 is running", ctl.run(install, code=1).out)
+        ctl.run("systemctl is-active p2p-admin@coordinator && systemctl stop p2p-admin@coordinator")
+        ctl.run(install)
+        self.assertEqual(version_of(ctl), "9.1")
 
 
 if __name__ == "__main__":

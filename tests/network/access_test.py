@@ -20,7 +20,7 @@ OF_ALL_NODES = {("GET", "/peer"), ("GET", "/peer/access"), ("POST", "/peer/acces
                 ("GET", f"/peer/package-index/{'0' * 64}"), ("POST", f"/peer/package-chunks/{'0' * 64}"),
                 ("POST", "/peer/facts/report"), ("POST", "/peer/facts/query"), ("POST", "/peer/facts/refresh"),
                 ("POST", "/peer/history"), ("POST", "/peer/vars/own"), ("GET", "/peer/coordinators"),
-                ("POST", "/peer/config/probe"), ("POST", "/peer/leases"), ("POST", "/peer/stores/ticket"),
+                ("POST", "/peer/config/probe"), ("POST", "/peer/stores/ticket"),
                 ("POST", "/peer/stores/requests"), ("POST", "/peer/leases/batch"), ("POST", "/peer/reservations"),
                 ("POST", "/peer/endpoints"), ("POST", "/peer/service-jobs"), ("POST", "/peer/deployments/data"),
                 ("POST", "/peer/deployments/version"), ("POST", "/peer/deployments/data-place"), ("GET", "/peer/title"),

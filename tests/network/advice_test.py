@@ -14,6 +14,8 @@ from testbed.wire import until
 KINDS = {"deployment", "folder", "endpoints", "draining", "variable"}  # besides those whose scope is a service
 # Kinds about a service's data and its kernel. event_failures_test.py and machines/accounts_inherited_test.py have the other two.
 OTHER_SUBJECTS = {"store", "limit", "event", "account"}
+# Only a table that release 1.5.0 has written causes these. tests/releases/inherited_data_test.py follows their advice.
+INHERITED = {"data_loss_inherited", "data_pinned"}
 
 
 class Coverage(unittest.TestCase):
@@ -25,7 +27,7 @@ class Coverage(unittest.TestCase):
         self.assertLessEqual({"service_unhealthy", "node_draining", "variables_not_saved"}, codes)
         texts = {path.name: path.read_text() for path in pathlib.Path(__file__).parent.glob("advice*_test.py")}
         of_variables = texts.pop("advice_vars_test.py", "")
-        self.assertEqual([code for code in sorted(codes) if code not in of_variables
+        self.assertEqual([code for code in sorted(codes - INHERITED) if code not in of_variables
                           and not any(f"def test_{code}_" in text for text in texts.values())], [])
 
 

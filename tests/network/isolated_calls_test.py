@@ -1,12 +1,10 @@
-"""The cap on an isolated service's calls holds on other nodes. With P2P_OLD_ADMIN, the other node runs that release."""
+"""The cap on an isolated service's calls holds on other nodes."""
 
 import json
-import os
-import pathlib
 import unittest
 
 from testbed.local.relaying_service import AUTO, ask, relaying
-from testbed.network.machines import PROGRAM, Machines, NetworkCase
+from testbed.network.machines import Machines, NetworkCase
 from testbed.wire import until
 
 
@@ -21,7 +19,6 @@ class IsolatedCalls(NetworkCase):
     @classmethod
     def setUpClass(cls):
         cls.ctl, cls.web, cls.laptop = cls.enterClassContext(Machines("ctl", "web", "laptop")).all.values()
-        cls.web.program = pathlib.Path(os.environ.get("P2P_OLD_ADMIN", PROGRAM))
         cls.ctl.serve("shop", relaying(AUTO))
         cls.ctl.serve("plain", relaying())
         cls.web.serve("far", relaying())

@@ -22,7 +22,7 @@ fi
 cd "$folder"
 export CCACHE_BASEDIR=$folder CCACHE_NOHASHDIR=1   # other checkouts find these objects again
 without_precompiled=ON
-if [[ $commit = 8b988101* || $commit = 3ff90f7d* ]]; then without_precompiled=OFF; fi   # releases 1.4.0 and 1.5.0 need them
+if [[ $commit = 3ff90f7d* ]]; then without_precompiled=OFF; fi   # release 1.5.0 needs them
 [ -f build/quick/build.ninja ] ||
   cmake --preset release -B build/quick -DCMAKE_CXX_FLAGS_RELWITHDEBINFO=-O0 -DCMAKE_DISABLE_PRECOMPILE_HEADERS=$without_precompiled
 cmake --build build/quick --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" --target p2p_admin p2p_service_host ${3:+p2p_package}

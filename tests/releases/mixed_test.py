@@ -1,4 +1,4 @@
-"""Nodes of an earlier release and of this build work in one cluster, whichever of them is the coordinator.
+"""Nodes of release 1.5.0 and of this build work in one cluster, whichever of them is the coordinator.
 
     P2P_ADMIN=NEW_PROGRAM P2P_OLD_ADMIN=OLD_PROGRAM tests/run.py tests/releases/mixed_test.py [CLASS[.TEST]]
 
@@ -17,7 +17,6 @@ from mixed_cluster import (NAMES, OLD, Cluster, check_programs, http_get, in_bac
                            wait_result)
 from testbed.network.machines import PROGRAM as NEW
 from testbed.network.machines import Machine, Machines, NetworkCase
-from testbed.network.quorum import join_as, table_of
 from testbed.wire import until
 
 OWN_NAMES = """#include <p2p/service.hpp>
@@ -36,16 +35,6 @@ EXPORT_SERVICE(Run)
 
 def setUpModule():
     check_programs()
-
-
-def is_first_release(cluster: Cluster) -> bool:
-    """Whether `web` runs 1.1.0, which has no labels, channels or other accounts, and announces no protocol level."""
-    return rows(cluster.hub)["web"]["metadata"].get("protocol_level", 1) == 1
-
-
-def is_before_1_3(cluster: Cluster) -> bool:
-    """Whether the earlier release lacks health checks, runbooks, schedules and rules that expire."""
-    return any(rows(cluster.hub)[name]["metadata"].get("protocol_level", 1) < 10 for name in NAMES)
 
 
 class Mixed(Cluster):
@@ -70,8 +59,7 @@ class Mixed(Cluster):
 
     def test_the_copies_of_a_service_include_those_on_the_earlier_release(self) -> None:
         new, old = (self.hub, self.web) if self.hub.program == NEW else (self.web, self.hub)
-        health = "not checked" if is_before_1_3(self) else "healthy"
-        until(lambda: re.search(rf"(?m)^{old.name} +running +{health} ", new.run("services", "probe")),
+        until(lambda: re.search(rf"(?m)^{old.name} +running +healthy ", new.run("services", "probe")),
               lambda: new.run("services", "probe"), strict=True)
 
     def test_the_earlier_release_calls_an_unhealthy_interchangeable_copy_and_shows_its_problem(self):
@@ -80,8 +68,8 @@ class Mixed(Cluster):
         code += "\n    @service_method(public=True)\n    async def take(self, name, data): ...\n"
         settings = 'interchangeable = true\nevents = { "shop.sold" = "take" }\n'
         self.addCleanup(shutil.rmtree, put(new, "services/sick", {"main.py": code, "service.toml": settings}))
-        problem = "sick: " if is_before_1_3(self) else "sick: 1 of 1 copy unhealthy .*"
-        until(lambda: re.search(problem + "its health check returned false", old.run("status")), lambda: old.run("status"), 60)
+        problem = "sick: 1 of 1 copy unhealthy .*its health check returned false"
+        until(lambda: re.search(problem, old.run("status")), lambda: old.run("status"), 60)
         until(lambda: rows(old)[new.name]["catalog"] == rows(new)[new.name]["catalog"], "it is announced", 60)
         wait_result(old, "sick.version", "one", on="auto")
 
@@ -176,23 +164,6 @@ class Mixed(Cluster):
         self.assertEqual([result(machine, "shop.version") for machine in self.nodes], ["one"] * 3)
         self.hub.run("deploy", "rm", "shop", "--yes")
         until(lambda: not any((machine.home / "services/shop").exists() for machine in self.nodes), self.web.text, 60)
-
-    def test_settings_that_the_release_refuses_stop_a_deployment_before_it_starts(self):
-        folder = put(self.hub, "checked", {"main.py": "", "service.toml": "[health]\n"})
-        if not is_before_1_3(self):
-            self.assert_exit(self.hub.ran("deploy", folder, "--dry-run"))
-            return
-        self.addCleanup(setattr, self.hub, "program", self.hub.program)
-        older = [machine.name for machine in self.nodes if machine.program != NEW]
-        attempts = [(NEW, "--dry-run"), (NEW, "--yes")]
-        if "hub" not in older:
-            attempts.append((OLD, "--yes"))  # the coordinator reads the package itself
-        for self.hub.program, option in attempts:
-            ran = self.hub.ran("deploy", folder, option)
-            self.assertNotEqual(ran.returncode, 0)
-            for name in older:
-                self.assertRegex(ran.stderr, f"p2p_admin on .*{name}.* is too old for 'health'")
-        self.assertNotIn("checked", self.hub.run("deploy", "ls"))
 
     def test_a_version_that_fails_on_the_other_node_is_reported_and_rolled_back(self):
         self.assert_exit(self.deploy("fragile", "one"))
@@ -313,14 +284,6 @@ class Mixed(Cluster):
         for name in NAMES:
             self.assertIn(name, verified)
 
-    def test_shell_in_a_service_never_becomes_an_ordinary_shell(self):
-        old = self.hub if self.coordinator_program == OLD else self.web
-        mark = old.home / "entered"
-        status, text = self.hub.tool(NEW, "shell", old.name, "--in", "probe", text=f"touch {mark}\n")
-        self.assertNotEqual(status, 0, text)
-        self.assertRegex(text, "(?i)upgrade")
-        self.assertFalse(mark.exists())
-
     def test_doctor_finds_that_the_nodes_reach_each_other(self):
         for machine in self.nodes:
             checks = json.loads(machine.ran("doctor", "-o", "json").stdout)["checks"]
@@ -336,22 +299,20 @@ class OldCoordinator(Mixed, NetworkCase):
 class NewCoordinator(Mixed, NetworkCase):
     coordinator_program, other_program = NEW, OLD
 
-    def test_an_old_worker_takes_files_and_input_or_fails_and_runs_nothing(self):
+    def test_settings_that_the_release_refuses_stop_a_deployment_before_it_starts(self):
+        folder = put(self.hub, "threaded", {"main.py": "", "service.toml": "limits.threads = 2\n"})
+        for option in "--dry-run", "--yes":
+            ran = self.hub.ran("deploy", folder, option)
+            self.assertNotEqual(ran.returncode, 0)
+            self.assertRegex(ran.stderr, "p2p_admin on web is too old for 'limits.threads'")
+        self.assertNotIn("threaded", self.hub.run("deploy", "ls"))
+
+    def test_an_old_worker_takes_files_and_input(self):
         mark = self.web.home / "mark"
-        if not is_first_release(self):
-            self.hub.run("cp", "/etc/passwd", f"web:{self.web.home}/copied")
-            self.assertEqual((self.web.home / "copied").read_text(), pathlib.Path("/etc/passwd").read_text())
-            command = ("run", "--node", "web", "--stdin", "--", f"cat > {mark}")
-            self.assertEqual(self.hub.tool(NEW, *command, text="input")[0], 0)
-            self.assertEqual(mark.read_text(), "input")
-            return
-        for words in (("run", "--as", "root", "--", f"touch {mark}"), ("run", "--stdin", "--", f"touch {mark}"),
-                      ("cp", "/etc/hostname", f":{mark}")):
-            with self.subTest(words=words):
-                ran = self.hub.ran(words[0], "--node", "web", *words[1:])
-                self.assertNotEqual(ran.returncode, 0)
-                self.assertRegex(ran.stdout + ran.stderr, "(?i)upgrade")
-                self.assertFalse(mark.exists())
+        self.hub.run("cp", "/etc/passwd", f"web:{self.web.home}/copied")
+        self.assertEqual((self.web.home / "copied").read_text(), pathlib.Path("/etc/passwd").read_text())
+        self.assertEqual(self.hub.tool(NEW, "run", "--node", "web", "--stdin", "--", f"cat > {mark}", text="input")[0], 0)
+        self.assertEqual(mark.read_text(), "input")
 
     def test_a_service_with_the_names_of_newer_functions_works_rebuilt_or_not(self) -> None:
         def check(machine: Machine, name: str, files: object) -> None:
@@ -399,122 +360,6 @@ class Renewal(NetworkCase):
                 web.start("worker")
                 until(lambda: result(hub, "system.ping", on="web"), lambda: hub.text() + web.text(), 60)
                 self.assertEqual(web.tool(*is_valid)[0], 0)
-
-
-class Labels(Cluster, NetworkCase):
-    coordinator_program, other_program = NEW, OLD
-
-    def test_an_old_node_acts_on_no_more_than_labels_select_and_a_downgrade_keeps_them(self):
-        self.hub.run("label", "db", "env=prod")
-        has_labels = not is_first_release(self)
-        self.hub.run("label", "web", "env=lab", code=0 if has_labels else 7)
-        self.assert_exit(self.deploy("shop", "one", "--label", "env=prod"))
-        self.assertEqual([result(machine, "shop.version") for machine in self.nodes], [None, None, "one"])
-        self.assertEqual([row["node_id"] for row in self.hub.json(
-            "broadcast", "probe.echo", "--label", "env=lab")["results"]], ["web"])
-        for program in (OLD, NEW):
-            self.hub.stop()
-            self.hub.program = program
-            self.hub.start("coordinator")
-            self.wait_until_whole()
-            if program == OLD:
-                self.hub.program = NEW  # only the command line
-                command = ("run", "--label", "env=prod", "--", "uname -n")
-                if has_labels:
-                    self.assertEqual([line.split()[-1] for line in self.hub.run(*command).splitlines()], ["db"])
-                else:
-                    self.assertIn("older release", self.hub.run(*command, code=2))
-        until(lambda: rows(self.hub)["db"]["labels"] == {"env": "prod"}, self.hub.text, 30)
-
-
-class Rules(Cluster, NetworkCase):
-    coordinator_program, other_program = NEW, OLD
-
-    def test_rules_that_expire_or_name_a_runbook_apply_only_where_they_are_known_and_survive_a_downgrade(self):
-        is_ignored = is_before_1_3(self)
-        old_status = 403 if is_ignored else 200
-        key = self.hub.run("user", "add", "eve", "--role", "viewer", "--api-key", "-q").strip()
-        rule = ("allow", "eve", "call:system/list_processes", "--node", "*", "--expires", "1d")
-        end = self.hub.json(*rule)["rule"]["expires"]
-        mark = self.web.home / "mark"
-        self.hub.run("runbook", "set", "mark", "--node", "web", "--param", "x=.+", "--", f"echo $P2P_PARAM_X >{mark}")
-        said = self.hub.ran("allow", "eve", "runbook:mark", "--node", "web").stderr
-        self.assertEqual("no effect on web" in said, is_ignored, said)
-        _, text = self.laptop.tool("curl", "-sk", "-H", f"Authorization: Bearer {key}", "--json", "{}",
-                                   f"https://{self.hub.at}/auth/token")
-        token = json.loads(text)["access_token"]
-
-        def status(node, method, **params):
-            return int(self.laptop.tool("curl", "-sk", "-w", "%{http_code}", "-H", f"Authorization: Bearer {token}", "--json",
-                                        json.dumps({"params": params}), f"https://{node.at}/rpc/system/{method}")[1][-3:])
-
-        self.assertEqual([status(node, "list_processes") for node in self.nodes], [200, old_status, 200])
-        self.assertEqual(status(self.web, "start_command", job="x", command="true"), 403)
-        _, text = self.laptop.tool("curl", "-sk", "-H", f"Authorization: Bearer {token}", "--json",
-                                   json.dumps({"runbook": "mark", "params": {"x": "eve"}}), f"https://{self.hub.at}/jobs")
-        if is_ignored:
-            self.assertIn("your rules have no effect on web", text)
-            self.assertFalse(mark.exists())
-        else:
-            until(lambda: mark.exists() and mark.read_text() == "eve\n", text)
-            self.hub.run("jobs", "attach", json.loads(text)["job_id"])
-        ran = self.hub.ran("run", "--runbook", "mark", "x=root")
-        self.assertEqual(mark.exists() and mark.read_text(), ran.returncode == 0 and "root\n", ran)
-        if is_first_release(self):
-            return  # as a coordinator it drops all rules
-        self.assert_exit(ran)
-        for program in (OLD, NEW):
-            self.hub.stop()
-            self.hub.program = program
-            self.hub.start("coordinator")
-            self.wait_until_whole()
-            self.hub.program = NEW  # only the command line
-            if program == OLD:
-                if is_ignored:
-                    self.assertIn("no rule was added", self.hub.ran(*rule).stderr)
-                self.hub.run("user", "add", "dan")  # rewrites the table
-                self.assertEqual(status(self.hub, "list_processes"), old_status)
-        self.assertEqual([each["expires"] for each in self.hub.json("allow", "ls")["rules"]], [end, None])
-
-    def test_schedules_can_be_stopped_while_a_coordinator_runs_the_release(self):
-        if is_first_release(self):
-            return  # it cannot be a standby
-        leap = ("runbook", "set", "leap", "--cron", "0 0 29 2 *")
-        self.hub.run(*leap, "--", "true")
-        self.extra.start("coordinator", "--coord", self.hub.at, "--join-token",
-                         self.hub.run("token", "join", "--coordinator", "-q").strip())
-        is_refused = is_before_1_3(self)
-        if is_refused:
-            until(lambda: "earlier release" in self.hub.ran(*leap, "--dry-run", "--", "false").stderr, self.extra.text, 60)
-        else:
-            until(lambda: "leap" in self.extra.run("runbook", "ls"), self.extra.text, 60)
-        self.hub.run("runbook", "pause", "leap", code=7 if is_refused else 0)
-        if is_refused:
-            self.assertIn("earlier release", self.hub.ran("runbook", "resume", "leap").stderr)
-        self.assertTrue(self.hub.json("runbook", "ls", "leap")["schedule"]["paused"])
-        self.hub.run("runbook", "rm", "leap", code=7 if is_refused else 0)
-        self.assertNotIn("leap", self.hub.run("runbook", "ls"))
-
-
-class LargeCluster(Cluster, NetworkCase):
-    coordinator_program, other_program = NEW, OLD
-
-    def test_old_workers_join_and_follow_the_access_table_when_the_inventory_is_a_journal(self):
-        token = self.hub.run("token", "join", "--uses", "80", "-q").strip()
-        for n in range(70):
-            self.assertEqual(join_as(f"off-{n}", token, self.laptop, self.hub).status, 200)
-        self.assertIn("token_series", table_of(self.hub))
-        self.extra.start("worker", "--coord", self.hub.at, "--join-token", token)
-        self.web.stop()
-        self.web.start("worker")
-        self.nodes = (*self.nodes, self.extra)
-        user = self.log_in("ann", "viewer")
-        until(lambda: self.statuses(user) == [200] * 4, self.web.text, 60)
-        self.hub.run("user", "rm", "ann", "--yes")
-        until(lambda: self.statuses(user) == [401] * 4, self.web.text, 60)
-        for machine in (self.web, self.extra):
-            self.hub.run("run", "--node", machine.name, "--", f"touch {machine.home}/ran")
-            self.assertTrue((machine.home / "ran").exists())
 
 
 class Upgrade(Cluster, NetworkCase):

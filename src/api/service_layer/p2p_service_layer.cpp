@@ -25,7 +25,7 @@ std::vector<Route> all_routes(std::span<const Route> additional) {
   all = with_selectors(std::move(all));
   for (Route& route : all) {
     if (route.needs_writer) route.handler = on_the_writer(std::move(route.handler));
-    guard_dry_runs(route);  // runs first, since the writer may have an earlier release
+    guard_dry_runs(route);
   }
   return all;
 }

@@ -40,14 +40,6 @@ Error beyond_rules(const Caller& caller, std::span<const Rule> rules, const Want
           Value{{"reason", "rule"}, {"nodes", Value(Array(nodes.begin(), nodes.end()))}, {"hint", hint}}};
 }
 
-Error older_than_rules(const Rights::Nodes& nodes) {
-  return {Errc::forbidden,
-          "your rules have no effect on " + some_nodes(nodes) + ", where an earlier release runs",
-          Value{{"reason", "rule"},
-                {"nodes", Value(Array(nodes.begin(), nodes.end()))},
-                {"hint", "upgrade p2p_admin there, or select other machines"}}};
-}
-
 Error role_too_low(const Caller& caller, const MethodPath& path, Role needed) {
   Error error(Errc::forbidden,
               fmt::format("{} needs role {}, this token has {}{}", path.text(), role_name(needed),
@@ -142,17 +134,15 @@ Result<CallerPtr> Rights::admit(const CallerPtr& caller, const WantedAction& act
   if (first == nullptr) return fail(beyond_rules(*caller, rules, act, nodes));
   if (nodes.empty()) return relying_on(*caller, {first->id});
   std::vector<std::string> deciding;
-  Nodes beyond, older;
+  Nodes beyond;
   for (const RuleMachine& machine : find_(nodes)) {
     const Rule* const rule = deciding_rule(rules, act, &machine);
     if (rule == nullptr)
       beyond.push_back(machine.id);
     else
       add_once(deciding, rule->id);
-    if (rule != nullptr && !rule->has_effect_on(machine)) older.push_back(machine.id);
   }
   if (!beyond.empty()) return fail(beyond_rules(*caller, rules, act, beyond));
-  if (!older.empty()) return fail(older_than_rules(older));
   return relying_on(*caller, deciding);
 }
 
@@ -225,7 +215,7 @@ bool Rights::confirms(const TokenOrigin& credential, const WantedAction& act, co
   const RuleMachine machine = find_({node}).at(0);
   return std::ranges::any_of(holder->second.rules, [&](const Rule& rule) {
     return std::ranges::find(credential.rules, rule.id) != credential.rules.end() &&
-           rule.allows(act, machine) && (rule.kind() != Action::own || rule.has_effect_on(machine));
+           rule.allows(act, machine);
   });
 }
 

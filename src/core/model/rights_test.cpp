@@ -13,13 +13,12 @@
 namespace p2p {
 namespace {
 
-/// The machines web-* have the label team=shop, and old-* run an earlier release.
+/// The machines web-* have the label team=shop.
 Rights rights_of_eve(std::vector<Rule> rules) {
   return {{{"eve", {7, std::move(rules)}}}, [](const Rights::Nodes& ids) {
             std::vector<RuleMachine> machines;
             for (const std::string& id : ids)
-              machines.push_back(
-                  {id, {{"team", id.starts_with("web") ? "shop" : "data"}}, id.starts_with("old")});
+              machines.push_back({id, {{"team", id.starts_with("web") ? "shop" : "data"}}});
             return machines;
           }};
 }
@@ -55,12 +54,6 @@ TEST(Rights, the_name_of_a_user_is_not_enough) {
     EXPECT_FALSE(rights.admit(caller, {.action = Action::logs}, {"web-1"}));
     EXPECT_EQ(rights.actions_held(*caller), 0);
   }
-}
-
-TEST(Rights, a_machine_with_an_earlier_release_is_named) {
-  const Rights rights = rights_of_eve({{.id = "a", .action = "logs", .nodes = {"*"}}});
-  EXPECT_EQ(rights.admit(eve_as(), {.action = Action::logs}, {"web-1", "old-1"}).error().message(),
-            "your rules have no effect on old-1, where an earlier release runs");
 }
 
 TEST(Rights, only_a_job_starts_reads_and_stops_its_command) {
@@ -166,10 +159,7 @@ TEST(Rights, an_owner_reaches_one_service_and_a_reviewer_none_whatever_the_other
   EXPECT_GT(despite_ownership, 2U);
 }
 
-TEST(Rights, ownership_has_no_effect_on_a_machine_that_would_not_confine_the_service) {
-  const RuleMachine older{.id = "web-1", .lacks_owners = true};
-  EXPECT_FALSE(Rule{.action = "own:shop"}.has_effect_on(older));
-  EXPECT_TRUE(Rule{.action = "deploy:shop"}.has_effect_on(older));
+TEST(Rights, nobody_owns_the_service_system_or_reviews_single_machines) {
   EXPECT_FALSE((Rule{.action = "own:system", .nodes = {"*"}}.check()));
   EXPECT_FALSE((Rule{.action = "review", .nodes = {"web-1"}}.check()));
 }
@@ -186,13 +176,6 @@ TEST(Rights, a_runbook_rule_admits_only_the_calls_of_that_runbooks_job) {
     EXPECT_EQ(may_call_system(rights, eve, "service_action", params), runbook == "vacuum");
     EXPECT_FALSE(may_call_system(rights, eve, "execute_command", params));
   }
-}
-
-TEST(Rights, rules_for_runbooks_and_those_that_expire_have_no_effect_on_release_1_2) {
-  const RuleMachine older{.id = "web-1", .lacks_runbooks = true};
-  EXPECT_TRUE(Rule{.action = "logs"}.has_effect_on(older));
-  EXPECT_FALSE(Rule{.action = "runbook:vacuum"}.has_effect_on(older));
-  EXPECT_FALSE((Rule{.action = "logs", .expires = WallTime()}.has_effect_on(older)));
 }
 
 }  // namespace

@@ -155,15 +155,6 @@ bool Rule::covers(const WantedAction& act) const {
 
 bool Rule::selects(const RuleMachine& machine) const { return SelectionView{nodes, labels}.selects(machine); }
 
-/// The coordinator alone decides about deployments, mutes and reviews, so the machine's release does not matter.
-bool Rule::has_effect_on(const RuleMachine& machine) const {
-  if (kind() == Action::deploy || kind() == Action::mute || kind() == Action::review) return true;
-  if (kind() == Action::own && machine.lacks_owners) return false;
-  if (machine.lacks_teams && (!group.empty() || kind() == Action::audit || kind() == Action::rights))
-    return false;
-  return !(machine.is_older || (machine.lacks_runbooks && (expires || kind() == Action::runbook)));
-}
-
 bool Rule::is_like(const Rule& other) const {
   return action == other.action && account == other.account &&
          std::ranges::is_permutation(nodes, other.nodes) &&

@@ -70,9 +70,6 @@ struct Rule {
   /// The service of a rule for `own:`; otherwise empty.
   [[nodiscard]] std::string owned_service() const;
 
-  /// False if the machine's release ignores this rule.
-  [[nodiscard]] bool has_effect_on(const RuleMachine& machine) const;
-
   /// Whether both allow the same in the same words.
   [[nodiscard]] bool is_like(const Rule& other) const;
   /// "--node db-* --label env=prod"

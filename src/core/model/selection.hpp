@@ -23,10 +23,6 @@ namespace p2p {
 struct RuleMachine {
   std::string id;
   Labels labels{};
-  bool is_older = false;        ///< it runs a release without rules. This only explains a refusal
-  bool lacks_runbooks = false;  ///< the same for runbook rules and rules that expire
-  bool lacks_teams = false;     ///< the same for the rules of groups, and those for audit, rights and mute
-  bool lacks_owners = false;    ///< it would not confine an owner's service; also set if the machine is off
 };
 
 /// The terms of a Selection or a Rule, which must outlive it.

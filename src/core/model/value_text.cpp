@@ -1,32 +1,17 @@
 #include "model/value_text.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include "base/json/json.hpp"
 #include "base/log/log.hpp"
+#include "base/time/calendar_time.hpp"
 
 namespace p2p {
 namespace {
 
 using Span = std::chrono::milliseconds;
-
-template <class Number>
-bool read_digits(std::string_view& text, std::size_t count, Number& number) {
-  if (text.size() < count) return false;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + count, number);
-  if (error != std::errc() || end != text.data() + count) return false;
-  text.remove_prefix(count);
-  return true;
-}
-
-bool skip(std::string_view& text, char c) {
-  if (!text.starts_with(c)) return false;
-  text.remove_prefix(1);
-  return true;
-}
 
 }  // namespace
 
@@ -86,27 +71,8 @@ std::string text_of_duration(Span span) {
   return std::to_string(about(86400)) + 'd';
 }
 
-std::optional<WallTime> parse_wall_time(std::string_view text) {
-  int year = 0, hour = 0, minute = 0, second = 0, fraction = 0;
-  unsigned month = 0, day = 0;
-  const bool is_valid = read_digits(text, 4, year) && skip(text, '-') && read_digits(text, 2, month) &&
-                        skip(text, '-') && read_digits(text, 2, day) && skip(text, 'T') &&
-                        read_digits(text, 2, hour) && skip(text, ':') && read_digits(text, 2, minute) &&
-                        skip(text, ':') && read_digits(text, 2, second);
-  if (!is_valid) return std::nullopt;
-  if (skip(text, '.')) {
-    if (!read_digits(text, 3, fraction)) return std::nullopt;
-    if (unsigned microseconds = 0; text.size() == 4) (void)read_digits(text, 3, microseconds);
-  }
-  const std::chrono::year_month_day date{std::chrono::year(year), std::chrono::month(month),
-                                         std::chrono::day(day)};
-  if (text != "Z" || !date.ok() || hour > 23 || minute > 59 || second > 60) return std::nullopt;
-  return std::chrono::sys_days(date) + std::chrono::hours(hour) + std::chrono::minutes(minute) +
-         std::chrono::seconds(second) + Span(fraction);
-}
-
 std::string elapsed_text(const Value& value, WallTime now, std::string_view suffix) {
-  const auto then = value.is_string() ? parse_wall_time(value.as_string()) : std::nullopt;
+  const auto then = value.is_string() ? read_rfc3339(value.as_string()) : std::nullopt;
   if (!then) return "-";
   const auto passed = std::chrono::duration_cast<Span>(now - *then);
   if (!suffix.empty() && passed < Span(1500)) return "now";

@@ -25,9 +25,6 @@ namespace p2p {
 /// step, file, line, column and message: "compile: hello/main.cpp:3:1: expected ';'". Empty for null.
 [[nodiscard]] std::string text_of_reason(const Value& reason);
 
-/// Parses "2026-11-22T05:52:35.637Z", also with microseconds, which it drops; none for anything else.
-[[nodiscard]] std::optional<WallTime> parse_wall_time(std::string_view text);
-
 /// Rounded: "34s", "5m", "3h", "12d".
 [[nodiscard]] std::string text_of_duration(std::chrono::milliseconds span);
 /// The time since `value`, followed by `suffix`: "34s ago". `-` if it is no time.

@@ -11,12 +11,6 @@
 
 namespace p2p {
 
-/// Removes the nodes whose service `system` is known to lack `method`, and returns them. They run an earlier release,
-/// and would count each attempt as a failed call.
-[[nodiscard]] std::vector<std::string> take_nodes_without(const CatalogueView& catalogue,
-                                                          const std::string& method,
-                                                          std::vector<std::string>& nodes);
-
 using OnCopy = std::function<void(const std::string& service, Value row)>;
 
 /// `on_copy` gets a copy_row for each copy of `service`, or of all services if it is empty. That includes the last

@@ -167,7 +167,6 @@ void show_activity(ApiContext& api, const Request& request, HttpExchange& exchan
   if (query->get("service").size() > max_asked_name) return respond(fail(name_too_long()));
 
   std::vector<std::string> nodes = filter->choose(api.node.known_nodes());
-  const std::vector<std::string> older = take_nodes_without(*api.node.catalogue(), "read_activity", nodes);
   const std::size_t intervals = divide_up(*period, interval);
   const auto width =
       std::clamp<std::size_t>(divide_up(intervals * nodes.size(), max_activity_points), 1, intervals);
@@ -181,8 +180,6 @@ void show_activity(ApiContext& api, const Request& request, HttpExchange& exchan
       Value{{"service", query->get("service")}, {"steps", steps}, {"width", width}}, std::move(nodes),
       [sum](const FanOutRow& row) { sum->add(row.result); },
       [=](Array accounts) {
-        for (const std::string& id : older)
-          accounts.push_back(Value{{"node_id", id}, {"outcome", "no_such_method"}});
         respond(Value{{"start", rfc3339(start)},
                       {"step_seconds", width * interval},
                       {"steps", steps},

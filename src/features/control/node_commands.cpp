@@ -4,7 +4,7 @@
 
 #include "fleet/left_data.hpp"
 #include "model/absent_machines.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "service_layer/dry_run.hpp"
 #include "state/node_id.hpp"
 
@@ -82,7 +82,7 @@ void NodeCommands::run(const std::string& id, const NodeCommandRequest& request,
                          " only takes part in gossip (a Serf agent, for example)",
                      Value{{"hint", "p2p_admin nodes"}}));
   if (request.command == NodeCommand::drain && member != nullptr &&
-      (request.is_dry_run || (!is_self && member->level() < safe_defaults_level)))
+      (request.is_dry_run || (!is_self && is_previous_release(member->level()))))
     return drain_with_forecast(*member, request, std::move(done));
   if (request.is_dry_run && member != nullptr) return done(preview_resume(*member));
   if (request.is_dry_run) return done(fail(Errc::unavailable, id + " is still starting; try again shortly"));

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "control/control.hpp"
-#include "control/copy_reading.hpp"
 #include "control/crash_log.hpp"
 #include "control/usage_history.hpp"
 #include "model/documents/fields.hpp"
@@ -37,12 +36,11 @@ constinit const DocumentType ServiceCrashes::document =
 /// What is wrong with the response of a node, by its id.
 using NodeWarnings = std::map<std::string, std::string>;
 
-/// As read_nodes, for the nodes that the query selects. Those of an earlier release get a row without being asked.
+/// As read_nodes, for the nodes that the query selects.
 void read_process_records(ApiContext& api, const Request& request, const NodeFilter& filter,
                           const std::string& method, Value params, std::function<std::string(FanOutRow&)> add,
                           std::function<void(Array)> done) {
   std::vector<std::string> nodes = filter.choose(api.node.known_nodes());
-  const std::vector<std::string> older = take_nodes_without(*api.node.catalogue(), method, nodes);
   const auto warnings = std::make_shared<NodeWarnings>();
   read_nodes(
       api, request, method, std::move(params), std::move(nodes),
@@ -50,12 +48,10 @@ void read_process_records(ApiContext& api, const Request& request, const NodeFil
         if (!row.ok()) return;
         if (std::string warning = add(row); !warning.empty()) (*warnings)[row.node] = std::move(warning);
       },
-      [warnings, older, done = std::move(done)](Array accounts) {
+      [warnings, done = std::move(done)](Array accounts) {
         for (Value& account : accounts)
           if (const auto found = warnings->find(account["node_id"].as_string()); found != warnings->end())
             account.set("warning", found->second);
-        for (const std::string& id : older)
-          accounts.push_back(Value{{"node_id", id}, {"outcome", "no_such_method"}});
         done(std::move(accounts));
       });
 }

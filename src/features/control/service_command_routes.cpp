@@ -26,7 +26,6 @@ constexpr PeerRoute command_route{.verb = "POST",
                                   .pattern = "/peer/service",
                                   .scope = "admin:services",
                                   .timeout = std::chrono::minutes(4)};  // the service may be compiled there
-/// Apart from `command_route`, where an earlier release would ignore a request for a dry run.
 constexpr PeerRoute service_preview_route{
     .verb = "POST", .pattern = "/peer/service/preview", .scope = "admin:services"};
 constexpr std::array<std::string_view, 2> impact_parameters{"dry_run", "keep_available"};
@@ -104,9 +103,6 @@ Result<Value> check_here(ControlContext& node, ServiceAction action, const Audit
 /// Takes the result of `check_here`, and returns it without `disabled`.
 Result<Value> preview_action(ServiceAction action, const std::string& name, const std::string& id,
                              Result<Value> service, Differences& differences) {
-  if (!service && service.error().code() == Errc::not_found)
-    return fail(Errc::conflict,
-                "dry_run: " + id + " runs an earlier release, which lacks it; nothing was changed");
   if (!service) return service;
   const std::string object = "service " + name + " on " + id;
   const bool was_disabled = (*service)["disabled"] == Value(true),

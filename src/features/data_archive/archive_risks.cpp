@@ -4,7 +4,7 @@
 
 #include "feature/deployed_data.hpp"
 #include "feature/placements.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 
 namespace p2p {
 
@@ -38,7 +38,7 @@ bool lacks_manifests(const DataArchiveContext& node, const std::string& machine)
   if (machine == node.peers.self()) return false;
   const ClusterViewPtr machines = node.peers.machines();
   const ClusterMember* const member = machines->find(machine);
-  return member != nullptr && member->is_living() && node.view.row_of(*member).level() < safe_defaults_level;
+  return member != nullptr && member->is_living() && is_previous_release(node.view.row_of(*member).level());
 }
 
 }  // namespace p2p

@@ -58,8 +58,7 @@ class DataArchiveFeature final : public Feature {
       node.channels.add({.name = is_restore ? "restore" : "backup",
                          .open = std::bind_front(&DataArchiveFeature::open, this, is_restore),
                          .prepare = std::bind_front(&DataArchiveFeature::prepare, this, is_restore),
-                         .admit = std::bind_front(&DataArchiveFeature::admit_owner, this),
-                         .protocol_level = data_archive_level});
+                         .admit = std::bind_front(&DataArchiveFeature::admit_owner, this)});
     add_data_plan_route(node);
   }
 

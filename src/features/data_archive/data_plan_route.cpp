@@ -6,7 +6,6 @@
 #include "feature/maintenance.hpp"
 #include "framework/service_registry.hpp"
 #include "model/method_path.hpp"
-#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "service_layer/change_route.hpp"
 
@@ -43,9 +42,6 @@ Result<DataPlan> checked_plan(const DataArchiveContext& node, const Availability
   if (machine == nullptr) return fail(Errc::node_not_found, "no node " + plan->node.substr(0, 255));
   if (!machine->is_living())
     return fail(Errc::node_unreachable, plan->node + ": the machine is off or unreachable");
-  if (node.view.row_of(*machine).level() < data_archive_level)
-    return fail(Errc::conflict,
-                plan->node + " runs an earlier release, which cannot back up or restore data; upgrade it");
   return plan;
 }
 

@@ -1,6 +1,7 @@
 #include "data_archive/data_transfer.hpp"
 
 #include "base/text/cut_text.hpp"
+#include "base/time/calendar_time.hpp"
 #include "data_archive/restart_check.hpp"
 #include "feature/deployed_data.hpp"
 #include "feature/placements.hpp"
@@ -158,8 +159,8 @@ void DataTransfer::finish(const Value& report) {
   has_failed_ = report["error"].is_string();
   if (has_failed_) event_.params.set("error", cut_text(report["error"].as_string(), max_recorded_error));
   if (is_restore() && !has_failed_)
-    loss_warning_ = node_.deployed_data->note_restore(
-        order_.folder, parse_wall_time(string_or_empty(report["archived_at"])));
+    loss_warning_ = node_.deployed_data->note_restore(order_.folder,
+                                                      read_rfc3339(string_or_empty(report["archived_at"])));
   restores_.forget(order_.folder);
   if (is_restore() && !has_failed_) restores_.await_move(order_.folder);
   node_.services_folder.release(order_.folder);

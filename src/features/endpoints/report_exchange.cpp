@@ -1,7 +1,5 @@
 #include "endpoints/report_exchange.hpp"
 
-#include "model/protocol_level.hpp"
-
 namespace p2p {
 namespace {
 
@@ -84,7 +82,7 @@ std::vector<std::string> ReportExchange::writers() {
   const ClusterViewPtr members = node_.peers.members();
   std::vector<std::string> ids{node_.peers.self()};
   for (const ClusterMember& member : members->members()) {
-    if (member.is_self || member.level() < programs_level) continue;
+    if (member.is_self) continue;
     const auto report = known.find(member.id);
     if (!member.is_living()) {
       if (report != known.end() && report->second.writes_files && may_be_restarting(member))
@@ -152,8 +150,7 @@ void ReportExchange::deliver() {
   // Coordinators answer `endpoints`, and the catalogue can be 30 s late. Nothing waits for them.
   const ClusterViewPtr members = node_.peers.members();
   for (const ClusterMember& member : members->members())
-    if (member.role() == "coordinator" && member.is_living() && member.level() >= programs_level)
-      send_change(member.id);
+    if (member.role() == "coordinator" && member.is_living()) send_change(member.id);
   for (Waiter& waiter : std::exchange(waiters_, {})) {
     if (is_over(waiter, ids))
       node_.loop.post(std::move(waiter.done));

@@ -9,7 +9,7 @@
 #include "framework/event_handlers.hpp"
 #include "framework/service_registry.hpp"
 #include "hosting/services_folder.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 
 namespace p2p {
 namespace {
@@ -227,7 +227,7 @@ void ServiceDirectory::ask_another_node() {
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* chosen = nullptr;
   for (const ClusterMember& member : view->members())
-    if (!member.is_self && member.status == MemberStatus::alive && member.level() >= safe_defaults_level &&
+    if (!member.is_self && member.status == MemberStatus::alive && !is_previous_release(member.level()) &&
         (chosen == nullptr || member.role() == "coordinator"))
       chosen = &member;
   if (chosen == nullptr) return;

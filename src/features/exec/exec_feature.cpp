@@ -8,7 +8,6 @@
 
 #include "channel/sockets.hpp"
 #include "exec/exec_supervisor.hpp"
-#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 
 namespace p2p {
@@ -35,13 +34,11 @@ class ExecFeature final : public Feature {
   ExecFeature(NodeContext& node, Loop& loop) : node_(node), loop_(loop) {
     node.channels.add({.name = "exec",
                        .open = std::bind_front(&ExecFeature::open, this),
-                       .admit =
-                           [&node](const ChannelRequest& request) {
-                             return node.peers.rights().admit(
-                                 request.caller, {.action = Action::run, .account = request.user},
-                                 {request.node});
-                           },
-                       .protocol_level = exec_level});
+                       .admit = [&node](const ChannelRequest& request) {
+                         return node.peers.rights().admit(request.caller,
+                                                          {.action = Action::run, .account = request.user},
+                                                          {request.node});
+                       }});
   }
 
   void begin_stop() override {

@@ -73,9 +73,8 @@ void FactReporter::end(const Result<Value>& response) {
   is_sending_ = false;
   const std::chrono::seconds pause = response ? confirm_interval : report_retries.pause(failures_);
   failures_ = response ? 0 : failures_ + 1;
-  // A coordinator that is off, or of an older release, is visible in `status`.
-  if (failures_ == failures_before_warning && response.error().code() != Errc::node_unreachable &&
-      response.error().code() != Errc::not_found)
+  // A coordinator that is off is visible in `status`.
+  if (failures_ == failures_before_warning && response.error().code() != Errc::node_unreachable)
     log_.warn("Facts", "this machine's facts cannot be reported to the coordinator: {}; this node will retry",
               response.error().message());
   schedule(std::exchange(is_due_, false) ? std::chrono::seconds(0) : pause);

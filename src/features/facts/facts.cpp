@@ -9,7 +9,6 @@
 #include "base/threads/pool_job.hpp"
 #include "facts/fact_problems.hpp"
 #include "facts/fact_report.hpp"
-#include "model/protocol_level.hpp"
 #include "state/node_id.hpp"
 
 namespace p2p {
@@ -54,15 +53,10 @@ std::string why_no_facts(const ClusterMember* member) {
   if (member == nullptr)
     return "the coordinator does not know this machine; check that `p2p_admin nodes` lists it";
   if (!member->is_node()) return "not a p2p_admin node";
-  if (!member->is_self && system_service::number(member->tag("proto_level")) < facts_level)
-    return "runs an older release, which has no facts; upgrade p2p_admin there";
   return member->is_living() ? "has not reported facts yet" : "is off, and has not reported facts";
 }
 
 Value refresh_account(FanOutRow& row) {
-  if (row.error && row.error->code() == Errc::not_found)
-    row = FanOutRow::of(row.node, fail(Errc::method_not_found,
-                                       "runs an older release, which has no facts; upgrade p2p_admin there"));
   Value account{{"node_id", row.node}, {"outcome", row.outcome}};
   if (row.error) account.set("error", row.take_value()["error"]);
   return account;
@@ -175,8 +169,7 @@ std::vector<std::string> Facts::other_running_coordinators() const {
   std::vector<std::string> others = node_.leadership.other_coordinators();
   std::erase_if(others, [view = node_.peers.members()](const std::string& id) {
     const ClusterMember* const member = view->find(id);
-    return member == nullptr || !member->is_living() ||
-           system_service::number(member->tag("proto_level")) < fact_replicas_level;
+    return member == nullptr || !member->is_living();
   });
   return others;
 }
@@ -274,9 +267,7 @@ void Facts::ask(Value question, NodeDone done) {
         if (response) return done(std::move(response));
         answer_alone(
             question,
-            response.error().code() == Errc::not_found
-                ? "the coordinator runs an older release, which does not store facts; upgrade it"
-            : response.error().detail()["hint"].is_string() && response.error().code() == Errc::forbidden
+            response.error().detail()["hint"].is_string() && response.error().code() == Errc::forbidden
                 ? response.error().message() + ": " + response.error().detail()["hint"].as_string()
                 : "the coordinator did not answer: " + response.error().message(),
             std::move(done));

@@ -3,7 +3,6 @@
 #include "channel/login_user.hpp"
 #include "model/error_table.hpp"
 #include "model/machine_credential.hpp"
-#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 
 namespace p2p {
@@ -16,13 +15,11 @@ Value audited_params(const ChannelRequest& request) {
   return params;
 }
 
-Result<void> check_other_node(const NodeContext& node, const std::string& id, const ChannelKind& kind) {
+Result<void> check_other_node(const NodeContext& node, const std::string& id) {
   const ClusterViewPtr machines = node.peers.machines();
   const ClusterMember* const machine = machines->find(id);
   if (machine == nullptr) return fail(Errc::node_not_found, "no node " + id.substr(0, 255));
   if (!machine->is_living()) return fail(Errc::node_unreachable, id + ": the machine is off or unreachable");
-  if (node.view.row_of(*machine).level() < kind.protocol_level)
-    return fail(Errc::unavailable, id + " runs an earlier release, which lacks this command; upgrade it");
   return {};
 }
 
@@ -95,9 +92,7 @@ void OpenChannels::reach(Number number) {
 
 void OpenChannels::pass_on(Number number, const Opening& opening) {
   const ChannelRequest& request = opening.request;
-  const ChannelKind& kind = *node_.channels.find(opening.kind);
-  if (auto checked = check_other_node(node_, request.node, kind); !checked)
-    return close(number, checked.error());
+  if (auto checked = check_other_node(node_, request.node); !checked) return close(number, checked.error());
   Value body{{"kind", opening.kind},
              {"id", request.id},
              {"as", request.user},
@@ -106,7 +101,7 @@ void OpenChannels::pass_on(Number number, const Opening& opening) {
   if (const auto& credential = request.caller->credential) body.set("credential", credential->to_value());
   if (request.is_by_rule()) body.set("user_id", request.caller->user_id);
   PeerRoute route = channel_route;
-  route.keeps_connection = kind.may_open_twice;
+  route.keeps_connection = node_.channels.find(opening.kind)->may_open_twice;
   node_.peers.connect(route, {.node = request.node, .body = std::move(body)},
                       [this, number](Result<RawConnection> connection) {
                         if (!connection) return close(number, connection.error());

@@ -27,8 +27,6 @@ void read_range(const NodeContext& node, const ReadOwnHistory& read_own, const V
 }
 
 Result<Value> history_of_peer(const std::string& id, Result<Value> response) {
-  if (!response && response.error().code() == Errc::not_found)
-    return fail(Errc::not_found, id + " runs an earlier release, which keeps no history; upgrade the node");
   if (response && !(*response)["series"].is_object())
     return fail(Errc::unavailable, id + " sent an invalid history; check that it is a p2p_admin node");
   if (response) response->set("node_id", id);

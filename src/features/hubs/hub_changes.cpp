@@ -113,10 +113,6 @@ void Hubs::wait_for_tunnel(const AdditionPtr& addition) {
   AddedHub& result = addition->result;
   // The hub has shown meanwhile that it has the table.
   result.confirmations.confirmed += std::erase(result.confirmations.unreachable, addition->hub.node_id);
-  const ClusterViewPtr view = node_.peers.members();
-  for (const ClusterMember& member : view->members())
-    if (member.is_living() && member.is_node() && !member.knows_hubs())
-      result.earlier_release.push_back(member.id);
   result.is_connected = is_up;
   if (!is_up) result.error = is_known && !uplink->error.empty() ? uplink->error : "it does not respond";
   addition->done(result);

@@ -76,11 +76,6 @@ Result<void> check_hub_candidate(const ClusterView& view, const std::string& id)
   if (!member->is_living())
     return fail(Errc::node_unreachable,
                 off_machine_text(id, status_name(member->status)) + "; start it first");
-  for (const ClusterMember& needed :
-       view.members())  // a coordinator of an earlier release would drop the list of hubs
-    if ((needed.id == id || (needed.role() == "coordinator" && !needed.is_dropped)) && !needed.knows_hubs())
-      return fail(Errc::conflict,
-                  needed.id + " runs an earlier release, which has no hubs; upgrade it first");
   return {};
 }
 

@@ -103,16 +103,6 @@ TEST_F(HubPlan, a_new_hub_must_be_a_live_node_that_others_can_reach) {
   EXPECT_THAT(adding("edge"), HasSubstr("dials out itself"));
 }
 
-TEST_F(HubPlan, the_new_hub_and_all_coordinators_must_run_a_release_with_hubs) {
-  add_node("web");
-  add_node("old", "worker", "7");
-  add_node("gone", "coordinator", "7").is_dropped = true;
-  EXPECT_EQ(adding("web"), "ok");
-  EXPECT_THAT(adding("old"), HasSubstr("old runs an earlier release"));
-  add_node("ctl", "coordinator", "7").status = MemberStatus::dead;
-  EXPECT_THAT(adding("web"), HasSubstr("ctl runs an earlier release"));
-}
-
 TEST_F(HubPlan, a_hub_is_not_removed_while_it_is_the_only_way_to_a_machine) {
   add_hub("hub2");
   add_edge("a", {"hub1", "hub2"});

@@ -59,8 +59,9 @@ class JobsTest : public testing::Test {
       executor_.run_pool();
     }
   }
+  /// To the last start, which a read accompanies.
   void respond(Result<Value> result) {
-    cluster_.remote.respond(std::move(result));
+    cluster_.remote.respond(std::move(result), cluster_.remote.sent.size() - 2);
     settle();
   }
   [[nodiscard]] std::string status_of(const std::string& job) const {
@@ -155,7 +156,7 @@ TEST_F(JobsTest, after_a_restart_a_command_is_followed_and_not_started_again) {
   jobs_->resume();
   settle();
   ASSERT_EQ(cluster_.remote.sent.size(), calls + 1);
-  EXPECT_EQ(cluster_.remote.sent.back().path, "system/follow_command");
+  EXPECT_EQ(cluster_.remote.sent.back().path, "system/read_command");
 }
 
 TEST_F(JobsTest, steps_are_appended_only_when_no_rollback_is_left_and_no_crash_repeats_a_start) {
@@ -238,7 +239,7 @@ TEST_F(JobsTest, those_of_a_user_whose_access_has_ended_are_cancelled) {
   cluster_.node.rpc.revocations().apply({2, [](const TokenOrigin& by) { return by.subject == "ann"; }});
   settle();
   EXPECT_EQ(jobs_->find(job)["stopped_by"], Value("cancel"));
-  EXPECT_EQ(cluster_.remote.sent.back().path, "system/stop_command");
+  EXPECT_EQ(std::ranges::count(cluster_.remote.sent, "system/stop_command", &FakeRemote::Sent::path), 1);
 }
 
 }  // namespace

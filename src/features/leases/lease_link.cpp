@@ -2,7 +2,6 @@
 
 #include "fleet/writer_relay.hpp"
 #include "host/process_fence.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -39,14 +38,6 @@ void LeaseLink::flush() {
     in_flight_.insert(waiting_.extract(waiting_.begin()));
   PeerMessage to{.node = attempt->to,
                  .timeout = std::chrono::ceil<std::chrono::milliseconds>(attempt->timeout)};
-  const ClusterViewPtr view = node_.peers.members();
-  const ClusterMember* const member = view->find(to.node);
-  if (member != nullptr && !member->is_self && member->level() < relay_level)
-    return send_singly(std::move(to));
-  send_together(std::move(to));
-}
-
-void LeaseLink::send_together(PeerMessage to) {
   Array messages;
   for (const auto& [service, each] : in_flight_) messages.push_back(each.message);
   to.body = Value{{"requests", std::move(messages)}};
@@ -60,24 +51,6 @@ void LeaseLink::send_together(PeerMessage to) {
   };
   if (to.node == node_.facts.node_id) return server_.decide(to.node, to.body, done);
   node_.peers.request(lease_batch_route, std::move(to), done);
-}
-
-/// Release 1.3.0 accepts only single requests. They are sent in parallel, because on a slow link one after another would take
-/// longer than a lease lasts.
-void LeaseLink::send_singly(PeerMessage to) {
-  struct Progress {
-    std::size_t count = 0;
-    bool has_responded = false;
-  };
-  const auto progress = std::make_shared<Progress>();
-  for (const auto& [service, each] : in_flight_) {
-    to.body = each.message;
-    node_.peers.request(single_lease_route, to,
-                        [this, progress, sent = &each](const Result<Value>& response) {
-                          if (response && sent->deliver(*response)) progress->has_responded = true;
-                          if (++progress->count == in_flight_.size()) end_attempt(progress->has_responded);
-                        });
-  }
 }
 
 void LeaseLink::end_attempt(bool has_writer_responded) {

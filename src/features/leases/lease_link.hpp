@@ -31,8 +31,6 @@ class LeaseLink {
 
   [[nodiscard]] std::vector<std::string> coordinators() const;
   void flush();
-  void send_together(PeerMessage to);
-  void send_singly(PeerMessage to);
   void end_attempt(bool has_writer_responded);
 
   ClusterContext& node_;

@@ -33,7 +33,7 @@ Value LeaseMessage::to_value() const {
           {"lock", lock},
           {"tenure", request.tenure},
           {"term", request.term},
-          {"reads_length", reads_length}};
+          {"reads_length", true}};
 }
 
 Result<LeaseMessage> LeaseMessage::read(const Value& body) {
@@ -48,8 +48,7 @@ Result<LeaseMessage> LeaseMessage::read(const Value& body) {
   return LeaseMessage{
       body["service"].as_string(),
       body["lock"].as_string(),
-      {static_cast<LeaseRequest::Kind>(action - lease_actions.begin()), tenure, body["term"].as_string()},
-      body["reads_length"] == Value(true)};
+      {static_cast<LeaseRequest::Kind>(action - lease_actions.begin()), tenure, body["term"].as_string()}};
 }
 
 LeaseServer::LeaseServer(LeasesContext& node) : node_(node) {
@@ -57,13 +56,6 @@ LeaseServer::LeaseServer(LeasesContext& node) : node_(node) {
                  std::bind_front(&LeaseServer::decide, this));
   node.peers.handle(lease_batch_route, [this](const PeerCall& call, NodeDone reply) {
     serve(call.from.subject, call.body, std::move(reply));
-  });
-  node.peers.handle(single_lease_route, [this](const PeerCall& call, NodeDone reply) {
-    serve(call.from.subject, Value{{"requests", Array(1, call.body)}},
-          [reply = std::move(reply)](Result<Value> response) mutable {
-            if (!response || (*response)["results"].is_null()) return reply(std::move(response));
-            reply((*response)["results"][std::size_t{0}]);
-          });
   });
 }
 
@@ -123,9 +115,6 @@ Value LeaseServer::decide_one(LeaseTable& table, const std::string& from, const 
   const bool is_finishing = message.request.kind == LeaseRequest::Kind::renew &&
                             node_.placements->may_be_stopping(message.service, from);
   const Failover failover = node_.placements->failover(message.service);
-  if (failover.setting < default_failover && !message.reads_length &&
-      message.request.kind != LeaseRequest::Kind::release)
-    return {{"term", ""}, {"refusal", "p2p_admin on this node is too old for --failover; upgrade it"}};
   if (table.decide(message.service, from + ' ' + message.lock, message.request, is_placed || is_finishing,
                    node_.clock.now().time_since_epoch(), failover))
     return {{"term", table.term()}, {"length_ms", lease_length(failover.setting).count()}, {"refusal", ""}};

@@ -14,16 +14,12 @@ inline constexpr PeerRoute lease_batch_route{.verb = "POST",
                                              .pattern = "/peer/leases/batch",
                                              .max_request = max_lease_batch * 512,
                                              .keeps_connection = true};
-/// The only route that release 1.3.0 knows.
-inline constexpr PeerRoute single_lease_route{
-    .verb = "POST", .pattern = "/peer/leases", .keeps_connection = true};
 
 struct LeaseMessage {
   static constexpr std::size_t max_text = 128;
 
   std::string service, lock;
   LeaseRequest request;
-  bool reads_length = true;  ///< false: the holder assumes that every grant lasts 30 seconds
 
   [[nodiscard]] Value to_value() const;
   [[nodiscard]] static Result<LeaseMessage> read(const Value& body);

@@ -4,7 +4,6 @@
 #include "bridge/selector_checks.hpp"
 #include "feature/job_spec.hpp"
 #include "fleet/table_preview.hpp"
-#include "model/protocol_level.hpp"
 #include "model/rule_selection.hpp"
 #include "model/selection_arguments.hpp"
 #include "notify/notifier.hpp"
@@ -39,7 +38,6 @@ auto no_receiver() { return fail(Errc::not_found, "there is no such receiver; se
 template <class In, class Out>
 void Notifier::propose(const RouteChange<In, Out>& change, const auto& edit) {
   const auto response = std::make_shared<Result<Out>>();
-  const bool is_urgent = !std::is_same_v<In, NotifyReceiver> && table_.snapshot().version > 0;
   const auto drop_ended_mutes = [this](NotifyTable& table) {
     std::erase_if(table.mutes, [this](const NotifyMute& mute) { return mute.until <= node_.clock.wall(); });
   };
@@ -56,22 +54,19 @@ void Notifier::propose(const RouteChange<In, Out>& change, const auto& edit) {
     return {};
   };
   if (change.call().is_dry_run) {
-    const Result<NotifyTable> next = preview_edit(table_, table_spec, apply, is_urgent);
+    const Result<NotifyTable> next = preview_edit(table_, table_spec, apply);
     if (!next) return change.done(fail(next.error()));
     if constexpr (std::is_same_v<Out, RemovedReceiver>)
       differences->add("receiver " + change.name(), "waiting", (*response)->discarded, {},
                        Differences::Action::remove);
     return finishing(change, differences)(*response);
   }
-  table_.propose(
-      apply,
-      [response, change, differences](const Result<Confirmations>& others) {
-        if (!others) return change.done(fail(others.error()));
-        differences->record_in(change.call().event.params);
-        (*response)->unreachable = others->unreachable;
-        change.done(*response);
-      },
-      is_urgent);
+  table_.propose(apply, [response, change, differences](const Result<Confirmations>& others) {
+    if (!others) return change.done(fail(others.error()));
+    differences->record_in(change.call().event.params);
+    (*response)->unreachable = others->unreachable;
+    change.done(*response);
+  });
 }
 
 std::vector<RuleMachine> Notifier::machines() const {
@@ -159,13 +154,6 @@ void Notifier::set(const RouteChange<NotifyReceiver, ReceiverRow>& change) {
   if (!to.runbook.empty())
     if (auto usable = node_.jobs->check_runbook(to.runbook, true); !usable)
       return change.done(fail(usable.error()));
-  const ClusterViewPtr view = node_.peers.machines();
-  for (const std::string& id : node_.leadership.other_coordinators())
-    if (const ClusterMember* const other = view->find(id); to.is_extended() && other != nullptr &&
-                                                           other->is_living() &&
-                                                           other->level() < extended_receivers_level)
-      return change.done(fail(Errc::conflict, "--format and --skip-watched: the coordinator " + id +
-                                                  " runs an earlier release; upgrade it first"));
   const auto destination = [&] {
     const NotifyReceiver* const stored = table_.snapshot().find(name);
     return stored == nullptr ? std::string() : stored->url + stored->runbook;

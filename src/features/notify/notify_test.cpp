@@ -46,10 +46,7 @@ class Notifications : public ::testing::Test {
   }
   /// The rows as they arrive from other nodes.
   [[nodiscard]] ProblemList received() const {
-    ProblemList list{.problems = problems};
-    if (are_nodes_older)
-      for (ProblemRow& row : list.problems) row.id = {.kind = row.id.kind};
-    return ProblemList::read(to_response(list));
+    return ProblemList::read(to_response(ProblemList{.problems = problems}));
   }
   /// The texts that are delivered in this time.
   std::vector<std::string> pass(std::chrono::seconds time) {
@@ -78,14 +75,9 @@ class Notifications : public ::testing::Test {
   ProblemSurvey survey;
   std::map<std::string, Value> nodes;
   std::vector<ProblemRow> problems;
-  bool are_nodes_older = false;
 };
 
-class Muting : public Notifications, public ::testing::WithParamInterface<bool> {
- protected:
-  Muting() { are_nodes_older = GetParam(); }
-};
-INSTANTIATE_TEST_SUITE_P(OlderNodes, Muting, ::testing::Bool());
+using Muting = Notifications;
 
 TEST_F(Notifications, a_problem_and_its_end_are_sent_once_after_a_minute) {
   for (const char* status : {"dead", "alive", "suspected"}) {
@@ -224,7 +216,7 @@ TEST_F(Notifications, changing_numbers_make_no_new_problem_but_another_disk_does
   EXPECT_THAT(pass(5min), ElementsAre("problem: on web: disk /data2 is 91% full"));
 }
 
-TEST_P(Muting, a_problem_does_not_end_while_its_machine_is_silent) {
+TEST_F(Muting, a_problem_does_not_end_while_its_machine_is_silent) {
   const ProblemRow versions{.id = make_problem(releases_differ).id,
                             .versions = {{"1", "", {"ctl"}}, {"2", "", {"web"}}}};
   problems = {problem(disk_full, {"/", "91"}, "web"), versions};
@@ -236,7 +228,7 @@ TEST_P(Muting, a_problem_does_not_end_while_its_machine_is_silent) {
   EXPECT_THAT(pass(2min), ElementsAre(StartsWith("resolved: ")));
 }
 
-TEST_P(Muting, a_problem_that_only_the_writer_reports_moves_with_it) {
+TEST_F(Muting, a_problem_that_only_the_writer_reports_moves_with_it) {
   problems = {problem(copies_missing, {"shop", "1 of 3 copies running"}, "ctl")};
   EXPECT_EQ(pass(2min).size(), 1U);
   problems = {problem(copies_missing, {"shop", "2 of 3 copies running"}, "ctl2")};
@@ -249,7 +241,7 @@ TEST_P(Muting, a_problem_that_only_the_writer_reports_moves_with_it) {
   EXPECT_THAT(pass(2min), ElementsAre("resolved: shop: 1 of 3 copies running"));
 }
 
-TEST_P(Muting, the_own_problems_of_coordinators_begin_and_end_separately) {
+TEST_F(Muting, the_own_problems_of_coordinators_begin_and_end_separately) {
   survey.quiet = {"ctl3"};
   for (const FeatureProblem& own :
        {make_problem(tunnel_down, {"dmz", "refused"}), make_problem(etcd_failing, {"etcd has exited"})}) {
@@ -265,7 +257,7 @@ TEST_P(Muting, the_own_problems_of_coordinators_begin_and_end_separately) {
   }
 }
 
-TEST_P(Muting, a_quiet_machine_hides_its_consequences_and_nothing_else) {
+TEST_F(Muting, a_quiet_machine_hides_its_consequences_and_nothing_else) {
   survey.quiet = {"web", "ctl2"};
   for (const std::string& id : survey.quiet) set_status(id, "dead");
   problems = {problem(copies_missing, {"shop", "0 of 1 copy running"}, "ctl"),
@@ -276,7 +268,7 @@ TEST_P(Muting, a_quiet_machine_hides_its_consequences_and_nothing_else) {
                                                        HasSubstr("standby"))));
 }
 
-TEST_P(Muting, a_quiet_holder_does_not_hide_the_loss_of_other_copies) {
+TEST_F(Muting, a_quiet_holder_does_not_hide_the_loss_of_other_copies) {
   survey.quiet = {"web", "ctl"};
   const auto is_sent = [this](const ProblemRow& row) {
     problems.clear();
@@ -296,7 +288,7 @@ TEST_P(Muting, a_quiet_holder_does_not_hide_the_loss_of_other_copies) {
   EXPECT_TRUE(is_sent(shortfall));
 }
 
-TEST_P(Muting, quiet_coordinators_hide_a_lost_majority_only_if_they_cause_it) {
+TEST_F(Muting, quiet_coordinators_hide_a_lost_majority_only_if_they_cause_it) {
   survey.quiet = {"ctl", "ctl2", "ctl3"};
   survey.absent = {"ctl2", "ctl3"};
   problems = {problem(no_majority, {"1", "3"}, "ctl"),
@@ -308,7 +300,7 @@ TEST_P(Muting, quiet_coordinators_hide_a_lost_majority_only_if_they_cause_it) {
   EXPECT_THAT(pass(5min), ElementsAre(StartsWith("problem: on ctl: this node reaches no majority")));
 }
 
-TEST_P(Muting, a_restarted_machine_has_until_the_end_of_its_job_for_tunnels_and_copies) {
+TEST_F(Muting, a_restarted_machine_has_until_the_end_of_its_job_for_tunnels_and_copies) {
   survey.quiet = survey.maintenance = {"web"};
   problems = {problem(tunnel_down, {"web", "refused"}, "ctl"),
               problem(tunnel_down, {"dmz", "refused"}, "ctl"),
@@ -316,7 +308,7 @@ TEST_P(Muting, a_restarted_machine_has_until_the_end_of_its_job_for_tunnels_and_
   EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: no tunnel to the hub dmz: refused"));
 }
 
-TEST_P(Muting, a_failed_scheduled_run_is_not_also_sent_as_a_problem) {
+TEST_F(Muting, a_failed_scheduled_run_is_not_also_sent_as_a_problem) {
   problems = {problem(scheduled_run_failed, {"vacuum", "failed"}, "ctl")};
   EXPECT_THAT(pass(5min), IsEmpty());
 }
@@ -331,19 +323,6 @@ TEST_F(Notifications, a_problem_that_ends_while_it_waits_for_a_younger_one_is_se
   EXPECT_THAT(pass(5min), ElementsAre(StartsWith("problem: node web is dead"), "resolved: web is back"));
 }
 
-TEST_F(Notifications, an_upgrade_neither_resolves_nor_repeats_a_problem) {
-  are_nodes_older = true;
-  // Release 1.3.0 takes every subject with "etcd" for a problem of one machine.
-  problems = {problem(disk_full, {"/", "91"}, "web"), problem(standby_missing, {"etcd2"}, "ctl"),
-              problem(ca_key_missing, {}, "ctl")};
-  EXPECT_EQ(pass(2min).size(), 1U);
-  for (const char* key : {R"(["disk",null,"disk / is full","web"])",
-                          R"(["access",null,"this coordinator lacks the key of the new CA",""])"})
-    EXPECT_TRUE(ledger.knows("ops/open/" + notify_id(key))) << key;
-  are_nodes_older = false;
-  EXPECT_THAT(pass(5min), IsEmpty());
-}
-
 TEST_F(Notifications, the_wording_of_a_problem_decides_nothing) {
   survey.quiet = survey.maintenance = {"web"};
   problems = {problem(tunnel_down, {"web", "refused"}, "ctl"), problem(hub_not_listening, {"in use"}, "ctl")};
@@ -353,13 +332,13 @@ TEST_F(Notifications, the_wording_of_a_problem_decides_nothing) {
   EXPECT_THAT(pass(5min), IsEmpty());
 }
 
-TEST_P(Muting, a_receiver_hears_of_the_failures_of_others_but_not_of_its_own) {
+TEST_F(Muting, a_receiver_hears_of_the_failures_of_others_but_not_of_its_own) {
   for (const char* name : {"ops", "mail"})
     problems.push_back(problem(receiver_failing, {name, "502", "1", "0"}, "ctl"));
   EXPECT_THAT(pass(5min), ElementsAre("problem: on ctl: receiver mail: 502 (1 waiting, 0 dropped)"));
 }
 
-TEST_P(Muting, unchecked_access_is_excused_only_if_all_absent_machines_are_quiet) {
+TEST_F(Muting, unchecked_access_is_excused_only_if_all_absent_machines_are_quiet) {
   survey.quiet = survey.absent = {"web"};
   problems = {problem(access_unchecked, {"web did not reconnect yet"}, "ctl")};
   EXPECT_THAT(pass(5min), IsEmpty());
@@ -378,7 +357,7 @@ TEST_F(Notifications, a_machine_in_a_boot_loop_is_announced_once) {
   EXPECT_EQ(sent, 1U);
 }
 
-TEST_P(Muting, a_problem_does_not_end_when_another_row_takes_its_place) {
+TEST_F(Muting, a_problem_does_not_end_when_another_row_takes_its_place) {
   problems = {problem(unit_failed, {"z"}, "web"), problem(package_unconfigured, {"z"}, "web"),
               problem(no_hub_left, {"b"}, "ctl"), problem(etcd_awaited, {"ctl3"}, "ctl"),
               on("web", ProblemRow::of_service(make_problem(service_unhealthy, {"shop", "no database"})))};

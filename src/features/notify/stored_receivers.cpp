@@ -1,6 +1,5 @@
-// NotifyTable: its text, which release 1.3.0 must be able to read. That release rejects all receivers if one has a new member, but
-// ignores new members of the table, and drops them when it writes. So a receiver with new options is stored in `extended_receivers`,
-// and `receivers` has a stand-in for it.
+// NotifyTable: its text. Releases 1.4.0 and 1.5.0 have stored a receiver with `format` or `skip_watched` in `extended_receivers`,
+// with a stand-in for it in `receivers`.
 #include <algorithm>
 
 #include "fleet/table_document.hpp"
@@ -17,7 +16,6 @@ Value stand_in_receiver(const Value& row) {
                 [](const Member& each) { return each.first == "format" || each.first == "skip_watched"; });
   const Value& format = row["format"];
   if (format.is_null() || format == Value("ntfy") || format == Value("get")) return plain;
-  // Teams accepts the default body and then discards it. A missing runbook keeps the events, and is a problem in `status`.
   return plain.set("url", "").set("runbook", "format-needs-release-1-4");
 }
 
@@ -33,15 +31,7 @@ Value with_extended_receivers(const Value& stored) {
 
 }  // namespace
 
-std::string NotifyTable::serialise() const {
-  Value table = to_stored(*this);
-  Array plain, extended;
-  for (const Value& row : std::as_const(table)["receivers"].as_array())
-    if (plain.emplace_back(stand_in_receiver(row)) != row) extended.push_back(row);
-  if (!extended.empty())
-    table.set("receivers", std::move(plain)).set("extended_receivers", std::move(extended));
-  return json::dump(table);
-}
+std::string NotifyTable::serialise() const { return json::dump(to_stored(*this)); }
 
 Result<NotifyTable> NotifyTable::parse(std::string_view text) {
   const Value stored = json::parse(text).value_or(Value());

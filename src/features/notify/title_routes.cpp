@@ -2,7 +2,6 @@
 
 #include "fleet/table_preview.hpp"
 #include "model/definition_digest.hpp"
-#include "model/protocol_level.hpp"
 #include "service_layer/dry_run.hpp"
 
 namespace p2p {
@@ -24,31 +23,16 @@ void TitleRoutes::read(Done done) {
   if (node_.leadership.signer().may_sign()) return done(stored());
   node_.leadership.forward_to_leader(
       peer_title_route, {}, [this, done = std::move(done)](const Result<Value>& response) mutable {
-        if (response)
-          last_heard_ = readable_part<ClusterTitle>(*response);
-        else if (response.error().code() == Errc::not_found && !last_heard_)  // an earlier release
-          return done(ClusterTitle());
+        if (response) last_heard_ = readable_part<ClusterTitle>(*response);
         if (last_heard_) return done(*last_heard_);
         done(fail(Errc::unavailable,
                   "the cluster's title is kept by the coordinators: " + response.error().message()));
       });
 }
 
-/// Release 1.3.0 drops the members that it does not know when it writes the table.
-Result<void> TitleRoutes::check_coordinators_keep_it() const {
-  const ClusterViewPtr view = node_.peers.members();
-  for (const std::string& id : node_.leadership.other_coordinators())
-    if (const ClusterMember* const other = view->find(id);
-        other != nullptr && other->is_living() && other->level() < teams_level)
-      return fail(Errc::conflict, "title: the coordinator " + id +
-                                      " runs an earlier release, which would lose it; upgrade it first");
-  return {};
-}
-
 template <class In>
 void TitleRoutes::change(const RouteChange<In, ChangedTitle>& change, const TitleRequest& request) {
   if (const Result<ClusterTitle> known = stored(); !known) return change.done(fail(known.error()));
-  if (auto kept = check_coordinators_keep_it(); !kept) return change.done(fail(kept.error()));
   const auto differences = std::make_shared<Differences>();
   const auto changed = std::make_shared<ChangedTitle>();
   const auto edit = [&](NotifyTable& table) -> Result<void> {

@@ -23,7 +23,6 @@ class TitleRoutes {
 
   [[nodiscard]] Result<ClusterTitle> stored();
   void read(Done done);
-  [[nodiscard]] Result<void> check_coordinators_keep_it() const;
   template <class In>
   void change(const RouteChange<In, ChangedTitle>& change, const TitleRequest& request);
 

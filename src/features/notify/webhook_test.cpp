@@ -91,24 +91,17 @@ TEST(MessageFormats, a_link_adds_no_header) {
               testing::EndsWith("X-Click: http://a/%0D%0AEmail:%20b\r\n"));
 }
 
-TEST(StoredReceivers, new_options_stay_out_of_the_rows_that_earlier_releases_read) {
-  const std::string released =
-      R"({"version":1,"receivers":[{"name":"ops","runbook":"","on":["failed"],"after_ms":60000,)"
-      R"("heartbeat_ms":0,"url":"http://h/a"}],"mutes":[]})";
-  const Value rows = Value::from_json(released)["receivers"];
-  NotifyTable table = NotifyTable::parse(released).value();
-  EXPECT_EQ(table.serialise(), released);
-  table.receivers[0].skips_watched = true;
-  EXPECT_EQ(Value::from_json(table.serialise())["receivers"], rows);
-
-  table.receivers[0].format = MessageFormat::teams;
-  Value stored = Value::from_json(table.serialise());
-  EXPECT_EQ(stored["receivers"][0]["url"], Value(""));
+TEST(StoredReceivers, the_options_that_release_1_5_has_stored_apart_are_read) {
+  const std::string common = R"({"name":"ops","on":["failed"],"after_ms":60000,"heartbeat_ms":0,)";
+  const NotifyTable table =
+      NotifyTable::parse(R"({"version":1,"mutes":[],"receivers":[)" + common +
+                         R"("url":"","runbook":"format-needs-release-1-4"}],)" + R"("extended_receivers":[)" +
+                         common + R"("url":"http://h/a","runbook":"","format":"teams"}]})")
+          .value();
+  ASSERT_EQ(table.receivers.size(), 1U);
+  EXPECT_EQ(table.receivers[0].format, MessageFormat::teams);
+  EXPECT_EQ(Value::from_json(table.serialise())["receivers"][0]["url"], Value("http://h/a"));
   EXPECT_EQ(NotifyTable::parse(table.serialise())->receivers, table.receivers);
-  const auto entries = entries_of_table(table.serialise(), NotifyTable::rows());
-  EXPECT_EQ(NotifyTable::parse(table_with_entries(released, NotifyTable::rows(), entries))->receivers,
-            table.receivers);
-  EXPECT_EQ(NotifyTable::parse(stored.set("receivers", rows).to_json())->serialise(), released);
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "service_store/cluster_stores.hpp"
 
 #include "feature/placements.hpp"
-#include "model/protocol_level.hpp"
 #include "service_store/database_lineage.hpp"
 #include "service_store/store_conversion.hpp"
 #include "service_store/store_survey.hpp"
@@ -63,21 +62,9 @@ Result<void> ClusterStores::leave_etcd() {
       Value{{"reason", "jobs_moving"}, {"hint", "try again in a second"}});
 }
 
-std::string ClusterStores::earlier_coordinator() const {
-  const ClusterViewPtr view = node_.peers.members();
-  for (const std::string& id : node_.leadership.other_coordinators())
-    if (const ClusterMember* const other = view->find(id);
-        other != nullptr && other->is_node() && other->level() < placement_level)
-      return "the stores of services refuse writes, because the coordinator " + id +
-             " runs an earlier release, which would lose them; upgrade or remove it";
-  return {};
-}
-
 Result<void> ClusterStores::admit(const StoreRequest& request) const {
   if (files_.awaits_standby())
     return fail(store_not_reached("the restored writer waits a few seconds for its standby's newer copy"));
-  if (const std::string why = request.is_write() ? earlier_coordinator() : ""; !why.empty())
-    return fail(Errc::unavailable, why, Value{{"sent", false}});
   return request.is_write() ? standby_.admit_write() : Result<void>();
 }
 
@@ -247,7 +234,6 @@ std::vector<FeatureProblem> ClusterStores::problems() const {
   for (const auto& [name, failure] : unwritable_) add(ProblemCode::store_failing, failure.why);
   for (const auto& [name, failure] : unconverted_) add(ProblemCode::store_failing, failure.why);
   if (list.stores.empty()) return all;
-  add(ProblemCode::store_needs_upgrade, earlier_coordinator());
   if (node_.leadership.check_may_write())
     std::ranges::move(store_size_warnings(list), std::back_inserter(all));
   return all;

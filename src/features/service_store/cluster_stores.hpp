@@ -42,7 +42,6 @@ class ClusterStores final : public StoreBackend {
   void list_after(const std::string& last, Listed done);
   void probe_disk(const std::string& name);
   [[nodiscard]] Result<void> leave_etcd();
-  [[nodiscard]] std::string earlier_coordinator() const;
 
   // cluster_stores_conversion.cpp
   [[nodiscard]] StoreReplica document(const std::string& name) const;

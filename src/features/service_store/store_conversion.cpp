@@ -9,7 +9,7 @@
 namespace p2p {
 
 Result<void> check_may_convert_stores(ClusterContext& node) {
-  return check_format_5(node.leadership, node.peers, node.state);
+  return check_format_5(node.leadership, node.state);
 }
 
 Result<void> raise_format_for_store(const StateDir& state, std::string_view name, bool is_database) {

@@ -105,11 +105,11 @@ class StoreFiles {
   [[nodiscard]] bool has_standby() const {
     return !control_.is_shared() && node_.leadership.coordinators().size() > 1;
   }
-  void take_changes(const Value& changes, bool writer_merges);
+  void take_changes(const Value& changes);
   void offer(const std::string& name);
   void serve_standby();
   [[nodiscard]] Result<void> check_serves_standby() const;
-  [[nodiscard]] Value changes_for_standby(const Value& marks, bool standby_merges);
+  [[nodiscard]] Value changes_for_standby(const Value& marks);
   void take_offer(const Value& message, NodeDone reply);
   void merge_offer();
 

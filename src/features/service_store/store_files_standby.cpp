@@ -1,9 +1,8 @@
 // StoreFiles: the exchange between a writer and its standby. The standby sends the marks of its replicas, and gets those that differ.
-// If such a replica lacks changes that its own has, it offers its own, and gets the merged one. With release 1.3.0 on either side, only
-// hashes and texts are exchanged, and the writer's text wins. A store that either side has converted is left to StoreFollower.
+// If such a replica lacks changes that its own has, it offers its own, and gets the merged one. A store that either side has
+// converted is left to StoreFollower.
 #include "feature/placements.hpp"
 #include "model/method_path.hpp"
-#include "model/protocol_level.hpp"
 #include "service_store/store_files.hpp"
 
 namespace p2p {
@@ -34,22 +33,21 @@ void StoreFiles::follow_writer() {
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const writer =
       node_.leadership.is_standby() ? view->find(node_.leadership.coordinators().front()) : nullptr;
-  if (writer == nullptr || !writer->is_living() || writer->level() < placement_level)
-    return replication_error_.clear();
+  if (writer == nullptr || !writer->is_living()) return replication_error_.clear();
   if (std::exchange(is_replicating_, true)) return;
-  const bool merges = writer->level() >= lineage_level;
   Value marks = Value::object();
-  for (const auto& [name, replica] : replicas_) marks.set(name, merges ? replica.mark() : replica.hash);
-  node_.peers.request(
-      store_replication_route, {.node = writer->id, .body = merges ? Value{{"marks", marks}} : marks},
-      [this, merges](const Result<Value>& changes) {
-        is_replicating_ = false;
-        if (!changes) replication_error_ = replicas_.empty() ? "" : store_replication_error(changes.error());
-        if (changes && changes->is_object() && follows_writer()) take_changes(*changes, merges);
-      });
+  for (const auto& [name, replica] : replicas_) marks.set(name, replica.mark());
+  node_.peers.request(store_replication_route, {.node = writer->id, .body = Value{{"marks", marks}}},
+                      [this](const Result<Value>& changes) {
+                        is_replicating_ = false;
+                        if (!changes)
+                          replication_error_ =
+                              replicas_.empty() ? "" : store_replication_error(changes.error());
+                        if (changes && changes->is_object() && follows_writer()) take_changes(*changes);
+                      });
 }
 
-void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
+void StoreFiles::take_changes(const Value& changes) {
   writer_has_databases_ = !changes[has_databases_member].is_null();
   std::size_t taken = 0;
   for (const auto& [name, change] : changes.as_object()) {
@@ -60,7 +58,7 @@ void StoreFiles::take_changes(const Value& changes, bool writer_merges) {
     const Result<StoreReplica> sent = StoreReplica::read_message(change);
     if (change.is_string())
       adopt(name, change.as_string());
-    else if (writer_merges && has_own && !(sent && sent->includes(own->second)))
+    else if (has_own && !(sent && sent->includes(own->second)))
       offer(name);
     else if (sent)
       use(name, *sent);
@@ -95,8 +93,7 @@ void StoreFiles::serve_standby() {
     if (auto serves = check_serves_standby(); !serves) return reply(fail(serves.error()));
     if (const Value& offered = call.body["offer"]; offered.is_object())
       return take_offer(offered, std::move(reply));
-    const bool merges = call.body["marks"].is_object();
-    reply(changes_for_standby(merges ? call.body["marks"] : call.body, merges));
+    reply(changes_for_standby(call.body["marks"]));
   });
 }
 
@@ -107,12 +104,10 @@ Result<void> StoreFiles::check_serves_standby() const {
 }
 
 /// A damaged store does not replace the standby's replica, which may be the only good one.
-Value StoreFiles::changes_for_standby(const Value& marks, bool standby_merges) {
+Value StoreFiles::changes_for_standby(const Value& marks) {
   std::vector<std::string> changed;
   for (const auto& [name, replica] : replicas_)
-    if (replica.keys ? marks[name] != Value(standby_merges ? replica.mark() : replica.hash)
-                     : marks[name].is_null())
-      changed.push_back(name);
+    if (replica.keys ? marks[name] != Value(replica.mark()) : marks[name].is_null()) changed.push_back(name);
   for (const auto& [name, mark] : marks.as_object())
     if (!replicas_.contains(name) && mark.is_string() && !mark.as_string().starts_with(StoreReplica().hash))
       changed.push_back(name);
@@ -133,7 +128,7 @@ Value StoreFiles::changes_for_standby(const Value& marks, bool standby_merges) {
     else if (!own->second.keys)
       changes.set(name, truncated_store);
     else
-      changes.set(name, standby_merges ? own->second.message() : Value(own->second.text));
+      changes.set(name, own->second.message());
   }
   return changes;
 }

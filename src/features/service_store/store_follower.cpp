@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "model/method_path.hpp"
-#include "model/protocol_level.hpp"
 #include "service_store/database_lineage.hpp"
 #include "service_store/store_conversion.hpp"
 
@@ -113,10 +112,6 @@ void StoreFollower::tick() {
   if (writer == nullptr || !writer->is_living() || writer->id == node_.peers.self() ||
       (!files_.writer_has_databases() && files_.converted().empty())) {
     current_at_ = node_.clock.now();
-    return;
-  }
-  if (writer->level() < databases_level) {
-    pass_error_ = "the writer runs an earlier release, which cannot take converted stores; upgrade it";
     return;
   }
   is_pass_due_ = true;

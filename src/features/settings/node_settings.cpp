@@ -202,11 +202,11 @@ class NodeSettings final : public Feature {
         });
   }
 
-  /// Asks another node to connect back, on new connections in both directions. An earlier release can only respond.
+  /// Asks another node to connect back, on new connections in both directions.
   void await_contact(Instant deadline, const Step& reached, const Step& lost) {
     const auto judge = [this, deadline, reached, lost](const Result<Value>& response) {
       if (node_.is_stopping) return;  // the next start continues the trial
-      if (response || response.error().code() == Errc::not_found) return reached();
+      if (response) return reached();
       node_.clock.now() < deadline ? await_contact(deadline, reached, lost) : lost();
     };
     node_.loop.post_at(node_.clock.now() + std::chrono::milliseconds(500), [this, judge] {

@@ -16,7 +16,6 @@ namespace p2p {
 namespace {
 
 constexpr PeerRoute read_settings_route{.verb = "GET", .pattern = "/peer/config", .scope = "admin:nodes"};
-constexpr const char* settings_of_old_node = "the node runs an earlier release; upgrade it first";
 
 /// Adds the values of `config set`, and the nodes that have responded without them.
 void add_stored_settings(const std::vector<FanOutRow>& rows, Value& response) {
@@ -25,8 +24,7 @@ void add_stored_settings(const std::vector<FanOutRow>& rows, Value& response) {
   for (const FanOutRow& row : rows) {
     if (!row.result["keys"].is_array()) continue;
     if (!row.result["stored"].is_object()) {
-      const std::string why = string_or_empty(row.result["stored_error"]);
-      unknown.push_back(Value{{"node_id", row.node}, {"error", why.empty() ? settings_of_old_node : why}});
+      unknown.push_back(Value{{"node_id", row.node}, {"error", string_or_empty(row.result["stored_error"])}});
       continue;
     }
     for (const auto& [key, text] : row.result["stored"].as_object())
@@ -50,10 +48,8 @@ Value compared_settings(const std::vector<FanOutRow>& rows) {
         nodes.emplace_back(row.node);
       }
     else
-      failed.push_back(
-          Value{{"node_id", row.node},
-                {"error", row.error && row.error->code() != Errc::not_found ? row.error->message()
-                                                                            : settings_of_old_node}});
+      failed.push_back(Value{{"node_id", row.node},
+                             {"error", row.error ? row.error->message() : "its response has no settings"}});
   }
   for (auto& [key, groups] : by_key)
     for (auto& [text, group] : groups) settings.push_back(group.first.set("nodes", std::move(group.second)));

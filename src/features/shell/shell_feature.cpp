@@ -25,11 +25,9 @@ class ShellFeature final : public Feature {
     node.channels.add({.name = "shell",
                        .open = std::bind_front(&ShellFeature::open_shell, this),
                        .admit = std::bind_front(&ShellFeature::admit, this, "attach")});
-    // A kind of its own, because release 1.4.0 would ignore a parameter and start an ordinary shell.
     node.channels.add({.name = "shell.in",
                        .open = std::bind_front(&ShellFeature::open_shell_in_service, this),
-                       .admit = std::bind_front(&ShellFeature::admit_owner, this),
-                       .protocol_level = in_service_level});
+                       .admit = std::bind_front(&ShellFeature::admit_owner, this)});
     node.channels.add({.name = "recording",
                        .open = std::bind_front(&ShellFeature::open_recording, this),
                        .admit = std::bind_front(&ShellFeature::admit, this, "id")});

@@ -5,7 +5,6 @@
 #include "fleet/table_preview.hpp"
 #include "model/definition_digest.hpp"
 #include "model/node_row.hpp"
-#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "model/selection_arguments.hpp"
 #include "model/value_text.hpp"
@@ -83,8 +82,7 @@ std::vector<RuleMachine> ClusterVars::machines() const {
   std::vector<RuleMachine> all;
   for (const ClusterMember& member : view->members())
     if (member.is_node() && !member.is_dropped && (member.is_living() || member.is_missing()))
-      all.push_back(
-          {member.id, member.labels, !member.is_self && member.is_living() && member.level() < vars_level});
+      all.push_back({member.id, member.labels});
   return all;
 }
 
@@ -247,8 +245,7 @@ void ClusterVars::list(const CallerPtr& by, const std::string& machine, const st
   std::erase_if(chosen, [&](const RuleMachine& other) { return !machine.empty() && other.id != machine; });
   if (chosen.empty()) return done(fail(Errc::node_not_found, "no machine is named " + machine.substr(0, 64)));
   std::vector<std::string> ids;
-  for (const RuleMachine& each : chosen)
-    if (!each.is_older) ids.push_back(each.id);
+  for (const RuleMachine& each : chosen) ids.push_back(each.id);
   ask(std::move(ids), Value::object(),
       [this, by, chosen, service, explains = !machine.empty(),
        done = std::move(done)](const VarReports& reports) mutable {
@@ -260,34 +257,17 @@ void ClusterVars::list(const CallerPtr& by, const std::string& machine, const st
       });
 }
 
-/// An earlier release would report the values as applied without a reload. Any coordinator may become the writer.
-Result<void> ClusterVars::check_reload_known(const std::vector<Selection>& selections) const {
-  const ClusterViewPtr view = node_.peers.machines();
-  std::vector<std::string> older;
-  for (const ClusterMember& member : view->members())
-    if (member.is_node() && !member.is_self && member.is_living() && member.level() < var_reload_level &&
-        (!node_.leadership.is_networked() || any_selects(selections, {member.id, member.labels}) ||
-         std::ranges::count(node_.leadership.coordinators(), member.id) > 0))
-      older.push_back(member.id);
-  if (older.empty()) return {};
-  return fail(Error(Errc::conflict, "reload (--reload): p2p_admin on " + names_text(older) +
-                                        " is too old for it; nothing was changed")
-                  .with("hint", "upgrade those nodes, or omit --reload and reload the service afterwards"));
-}
-
 void ClusterVars::change(const VarRequest& request, const CallerPtr& by,
                          const std::shared_ptr<Differences>& differences, Shown done) {
   if (auto writes = node_.leadership.check_may_write(); !writes) return done(fail(writes.error()));
   const std::vector<Selection> selections = request.selections_in(table_.snapshot().entries);
-  if (auto known = request.reloads ? check_reload_known(selections) : Result<void>(); !known)
-    return done(fail(known.error()));
   const auto all = machines();
   const auto is_selected = [&](const RuleMachine& machine) { return any_selects(selections, machine); };
   // Selectors that match nothing are a mistake if a service on any machine reads the variable.
   const bool asks_all = std::ranges::none_of(all, is_selected);
   std::vector<std::string> ids;
   for (const RuleMachine& machine : all)
-    if (!machine.is_older && (asks_all || is_selected(machine))) ids.push_back(machine.id);
+    if (asks_all || is_selected(machine)) ids.push_back(machine.id);
   ask(std::move(ids), Value::object(),
       [this, request, by, differences, done = std::move(done)](VarReports reports) mutable {
         if (node_.peers.revocations().is_revoked(*by)) return done(fail(Errc::unauthenticated, "revoked"));
@@ -373,7 +353,7 @@ void ClusterVars::cancel(const std::string& id, const CallerPtr& by, const Previ
     return {};
   };
   if (preview) {
-    Result<VarTable> next = preview_edit(table_, var_table_spec, edit, true);
+    Result<VarTable> next = preview_edit(table_, var_table_spec, edit);
     if (!next) return done(fail(next.error()));
     for (const VarEntry& tried : table_.snapshot().changes.back().entries)
       add_var_differences(*preview, &tried, find_var(next->entries, tried));

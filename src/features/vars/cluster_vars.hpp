@@ -70,7 +70,6 @@ class ClusterVars final : public Variables {
                              const VarEntries& own) const;
   /// Asks the machines among `ids` that are switched on.
   void ask(std::vector<std::string> ids, const Value& request, Reported done);
-  [[nodiscard]] Result<void> check_reload_known(const std::vector<Selection>& selections) const;
   void start(const VarRequest& request, const VarRequest::Cluster& cluster, Differences& differences,
              Shown done);
   void drive();

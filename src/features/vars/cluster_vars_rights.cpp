@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "model/value_text.hpp"
 #include "vars/cluster_vars.hpp"
@@ -12,26 +11,12 @@
 
 namespace p2p {
 
-/// An earlier release would give the value to jobs, or to a service under the node's account. Any coordinator may become the writer.
 Result<CallerPtr> ClusterVars::admit(const VarRequest& request, const CallerPtr& by) {
   if (by->role == Role::admin) return by;
   if (auto readable = table_.read(); !readable) return fail(readable.error());
   const std::vector<RuleMachine> known = machines();
   const auto rules = VarOwner(node_.peers.rights().rules_of(*by), known).admit(request, table_.snapshot());
   if (!rules) return fail(rules.error());
-  std::vector<std::string> older;
-  const ClusterViewPtr view = node_.peers.machines();
-  for (const ClusterMember& member : view->members())
-    if (member.is_node() && !member.is_self && !member.tag("proto_level").empty() &&
-        member.level() < owners_level &&
-        (request.selection.selects({member.id, member.labels}) ||
-         std::ranges::count(node_.leadership.coordinators(), member.id) > 0))
-      older.push_back(member.id);
-  if (!older.empty())
-    return fail(
-        Errc::forbidden,
-        "your rules have no effect on variables while an earlier release runs on " + names_text(older),
-        Value{{"reason", "rule"}, {"hint", "upgrade p2p_admin there, or ask an administrator"}});
   auto owner = std::make_shared<Caller>(*by);
   owner->rules = *rules;
   if (owner->credential) owner->credential->rules = *rules;

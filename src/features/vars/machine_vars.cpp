@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "model/documents/fields.hpp"
-#include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 #include "vars/cluster_files.hpp"
 #include "vars/var_commands.hpp"
@@ -100,8 +99,7 @@ void MachineVars::tick() {
   const ClusterMember* const self = machines->find(node_.facts.node_id);
   const ClusterMember* const writer =
       node_.leadership.is_networked() ? node_.leadership.coordinator_in(*machines) : self;
-  if (self == nullptr || writer == nullptr || (!writer->is_self && writer->level() < vars_level))
-    return situation_.clear();
+  if (self == nullptr || writer == nullptr) return situation_.clear();
   if (!waiting_.empty()) return;
   const std::string situation = fmt::format("{} {} {} {} {}", writer->id, writer->tag("inst"),
                                             writer->status_since.time_since_epoch().count(),
@@ -110,10 +108,6 @@ void MachineVars::tick() {
 }
 
 void MachineVars::follow_labels(std::function<void(Result<void>)> done) {
-  const ClusterViewPtr machines = node_.peers.machines();
-  if (const ClusterMember* const writer = node_.leadership.coordinator_in(*machines);
-      writer != nullptr && !writer->is_self && writer->level() < vars_level)
-    return done({});
   auto fetch_again = [this, done = std::move(done)] {
     fetch([this, done] {
       if (fetch_error_.empty()) return done({});

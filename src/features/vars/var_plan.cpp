@@ -327,7 +327,7 @@ Result<VarRemarks> VarRequest::plan(VarTable& table, const Cluster& cluster) con
   const std::vector<Selection> selections = selections_in(table.entries);
   VarLosses losses;
   for (const RuleMachine& machine : cluster.machines) {
-    if (machine.is_older || !any_selects(selections, machine)) continue;
+    if (!any_selects(selections, machine)) continue;
     if (is_for_services)
       change.machines.push_back({.id = machine.id,
                                  .is_reader = may_read_vars(machine.id, entries, cluster.reports),

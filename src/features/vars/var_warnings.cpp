@@ -60,7 +60,6 @@ VarRemarks var_remarks(const VarEntries& changed, const VarTable& after,
   for (const RuleMachine& machine : cluster.machines) {
     if (!changed.front().selection.selects(machine)) continue;
     selects_any = true;
-    if (machine.is_older) machines["an earlier release cannot use variables"].push_back(machine.id);
     const VarEntries own = after.entries_on(machine);
     for (const VarEntry& entry : changed) {
       const auto chosen =

@@ -23,7 +23,6 @@
 #include "base/threads/executor.hpp"
 #include "channel/splice.hpp"
 #include "model/caller.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 
@@ -85,7 +84,6 @@ struct ChannelKind {
   /// On both nodes, first of all, for a caller who is not an admin: returns what Rights::admit does. Without it, only admins
   /// may open this kind.
   std::function<Result<CallerPtr>(const ChannelRequest& request)> admit{};
-  int protocol_level = channels_level;  ///< from which nodes have this kind
   /// Opening has no effect by itself, so it may use a kept connection to its node, and is repeated if that turns out broken.
   bool may_open_twice = false;
   bool outlives_login = false;  ///< it belongs to a job, and so stays open when a single sign-on expires

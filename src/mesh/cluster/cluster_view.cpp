@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "model/previous_release.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {
@@ -45,7 +46,10 @@ int ClusterMember::level() const {
   return number;
 }
 
-bool ClusterMember::knows_hubs() const { return level() >= hubs_level; }
+void shut_out_if_too_old(ClusterMember& member) {
+  if (member.is_living() && !member.is_self && member.is_node() && is_too_old(member.level()))
+    member.status = MemberStatus::dead;
+}
 
 gossip::Tags ClusterMember::operator_tags() const {
   gossip::Tags user_tags;

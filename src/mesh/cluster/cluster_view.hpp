@@ -58,8 +58,6 @@ struct ClusterMember {
   [[nodiscard]] bool dials_out() const { return tags.contains(dial_out_tag); }
   /// As in model/protocol_level.hpp.
   [[nodiscard]] int level() const;
-  /// Whether its release can reach nodes that dial out, and be a hub.
-  [[nodiscard]] bool knows_hubs() const;
   /// Whether it is normal for it to be away.
   [[nodiscard]] bool is_roaming() const { return tags.contains(roaming_tag); }
   [[nodiscard]] std::string_view site() const { return tag(site_tag); }
@@ -102,6 +100,10 @@ class ClusterView {
   std::vector<ClusterMember> members_;
 };
 using ClusterViewPtr = std::shared_ptr<const ClusterView>;
+
+/// Marks a live node as dead if its release is too old for this cluster. It is then neither selected nor asked, and its own
+/// requests are refused. Call it for each member that gossip or a hub reports.
+void shut_out_if_too_old(ClusterMember& member);
 
 /// Whether the node with the tag `inst` started before the other one.
 [[nodiscard]] bool started_before(std::string_view instance, std::string_view other);

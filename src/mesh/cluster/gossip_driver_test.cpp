@@ -15,6 +15,7 @@
 #include "gossip/codec.hpp"
 #include "gossip/keyring.hpp"
 #include "gossip/serf_message.hpp"
+#include "model/previous_release.hpp"
 #include "net/http_server/http_server.hpp"
 #include "net/sockets/udp_socket.hpp"
 #include "testing/capture_log.hpp"
@@ -116,6 +117,7 @@ class Node final : public GossipListener {
 
 struct GossipDriverTest : testing::Test {
   Node& add(const std::string& id, char key = 'k', gossip::Tags tags = {}) {
+    if (tags.contains("inst")) tags.try_emplace("proto_level", std::to_string(protocol_level));
     std::vector<std::string> seeds;
     if (!nodes.empty()) seeds.push_back(nodes.front()->at.text());
     return *nodes.emplace_back(std::make_unique<Node>(loop, clock, random, pool, id, seeds, key, tags,
@@ -211,6 +213,17 @@ TEST_F(GossipDriverTest, a_node_with_another_key_is_no_member_and_is_logged_once
   EXPECT_EQ(other_cluster.alive(), 1U);
   EXPECT_TRUE(until([&] { return a.driver->counters().decrypt_failed > 1; })) << "it tries again";
   EXPECT_EQ(a.log.count("a TCP message not encrypted with a key"), 1U);
+}
+
+TEST_F(GossipDriverTest, a_node_older_than_the_previous_release_counts_as_dead) {
+  Node& a = add("a", 'k', {{"inst", "a1-x"}});
+  add("previous", 'k', {{"inst", "p1-x"}, {"proto_level", std::to_string(previous_release_level)}});
+  add("older", 'k', {{"inst", "o1-x"}, {"proto_level", std::to_string(previous_release_level - 1)}});
+  ASSERT_TRUE(until([&] {
+    return a.driver->view()->find("older") != nullptr && a.driver->view()->find("previous") != nullptr;
+  }));
+  EXPECT_EQ(a.sees("previous"), MemberStatus::alive);
+  EXPECT_EQ(a.sees("older"), MemberStatus::dead);
 }
 
 TEST_F(GossipDriverTest, the_second_node_with_the_same_id_gets_a_conflict) {

@@ -114,24 +114,17 @@ Risks last_copy_risks(const std::vector<ServiceLoss>& losses) {
 }
 
 std::vector<std::string> doubts_about(const Availability& now, const std::vector<ServiceLoss>& losses) {
-  std::set<std::string> older, silent;
+  std::set<std::string> silent;
   for (const ServiceCopies& service : now.services) {
     if (std::ranges::count(losses, service.service, &ServiceLoss::service) == 0) continue;
     for (const KnownCopy& copy : service.copies) {
       if (copy.state == KnownCopy::State::unheard || copy.state == KnownCopy::State::silent)
         silent.insert(copy.node);
-      else if (copy.is_unchecked && copy.serves())
-        older.insert(copy.node);
     }
   }
   std::vector<std::string> doubts;
   if (!now.has_writer && !losses.empty())
     doubts.emplace_back("no writer is reachable, so no copy can move, and no machine can be reserved");
-  if (!older.empty())
-    doubts.push_back(
-        names_text({older.begin(), older.end()}, max_named_holders) +
-        ": the health and stores of services cannot be checked on the earlier release there, so a "
-        "running copy counts as ready");
   if (!silent.empty())
     doubts.push_back(names_text({silent.begin(), silent.end()}, max_named_holders) +
                      ": no response, so the copies of services there cannot be checked");

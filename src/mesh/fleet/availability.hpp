@@ -34,7 +34,6 @@ struct KnownCopy {
   State state = State::ready;
   std::string reason{};  ///< why it is not ready
   bool is_drained = false;
-  bool is_unchecked = false;   ///< its node's release does not report its health
   bool is_deselected = false;  ///< its node no longer matches, so it is about to be removed
   bool is_unlisted = false;    ///< a program that proxies cannot reach, because its node dials out
   bool has_data = false;       ///< its data folder has files, or had some when its node last reported

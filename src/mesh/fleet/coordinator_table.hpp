@@ -9,7 +9,6 @@
 
 #include "fleet/replicated_table.hpp"
 #include "fleet/table_file.hpp"
-#include "model/protocol_level.hpp"
 #include "state/cluster_file.hpp"
 
 namespace p2p {
@@ -55,8 +54,6 @@ class CoordinatorTable {
     std::vector<FeatureProblem> all;
     if (awaits_merge())
       all.push_back(make_problem(kind, ProblemCode::table_awaits_merge, {name_}));
-    else if (const auto kept = file_.version() == 0 ? Result<void>() : check_coordinators(); !kept)
-      all.push_back(make_problem(kind, ProblemCode::table_needs_upgrade, {kept.error().message()}));
     else if (!damage_.empty())
       all.push_back(make_problem(kind, ProblemCode::table_damaged, {damage_}));
     if constexpr (requires { Table::document; })
@@ -79,12 +76,8 @@ class CoordinatorTable {
     table_.propose_later(edit, std::move(done));
   }
   [[nodiscard]] bool is_writing() { return file_.writes().is_busy(); }
-  /// For the changes of users: also waits for the other coordinators. `is_urgent`: one of an earlier release does not
-  /// prevent the change, and counts as unreachable.
-  void propose(const Edit& edit, Replication::Confirmed done, bool is_urgent = false) {
-    if (auto kept = check_coordinators(); !kept && !is_urgent) return done(fail(kept.error()));
-    table_.propose(edit, std::move(done));
-  }
+  /// For the changes of users: also waits for the other coordinators.
+  void propose(const Edit& edit, Replication::Confirmed done) { table_.propose(edit, std::move(done)); }
   /// For the handlers of change_route: `done` gets `response` once the change is made, or else the error.
   template <class Done, class Response>
   void propose(const Edit& edit, Done done, Response response)
@@ -93,15 +86,6 @@ class CoordinatorTable {
     propose(edit, [done, response](const Result<Confirmations>& made) {
       done(made ? Result<Response>(response) : fail(made.error()));
     });
-  }
-  [[nodiscard]] Result<void> check_coordinators() const {
-    const ClusterViewPtr view = peers_.members();
-    for (const std::string& id : leadership_.other_coordinators())
-      if (const ClusterMember* const other = view->find(id);
-          other != nullptr && other->is_living() && other->level() < coordinator_tables_level)
-        return fail(Errc::conflict, "the coordinator " + id + " runs an earlier release, which cannot keep " +
-                                        name_ + "; upgrade it");
-    return {};
   }
 
  private:

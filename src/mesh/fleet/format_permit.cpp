@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "model/protocol_level.hpp"
 #include "state/ownership.hpp"
 
 namespace p2p {
@@ -16,15 +15,8 @@ std::unexpected<Error> upgrade_not_finished(const std::string& where, const std:
 
 }  // namespace
 
-Result<void> check_format_5(const Leadership& leadership, Peers& peers, const StateDir& state) {
+Result<void> check_format_5(const Leadership& leadership, const StateDir& state) {
   const std::vector<std::string> others = leadership.other_coordinators();
-  const ClusterViewPtr view = peers.members();
-  for (const ClusterMember& member : view->members()) {
-    const bool shares_state =
-        leadership.is_networked() ? std::ranges::count(others, member.id) > 0 : member.is_living();
-    if (shares_state && member.is_node() && member.level() < databases_level)
-      return fail(Errc::conflict, member.id + " runs an earlier release; upgrade it first");
-  }
   if (state_format(state) >= databases_format) return {};
   const std::string finish = "p2p_admin upgrade finish";
   if (!permits_databases(state)) {

@@ -11,7 +11,6 @@
 #include "base/secrets/secret.hpp"
 #include "fleet/confirmation.hpp"
 #include "fleet/lineage.hpp"
-#include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {
@@ -151,9 +150,7 @@ void Replication::compare_with_coordinators(const ClusterView& view) {
   if (store_.version() == 0) return;
   for (const std::string& id : leadership_.other_coordinators()) {
     const ClusterMember* const member = view.find(id);
-    if (member == nullptr || member->status != MemberStatus::alive ||
-        member->level() < coordinator_tables_level)
-      continue;
+    if (member == nullptr || member->status != MemberStatus::alive) continue;
     const std::string mark = fmt::format("{} {}", start_of(*member), store_.version());
     if (std::exchange(compared_[id], mark) == mark) continue;
     notify(std::make_shared<Notice>(own_version(), Secret(std::string(store_.document()))), id,
@@ -167,7 +164,7 @@ void Replication::compare_with_coordinators(const ClusterView& view) {
 void Replication::compare_with_writer(const ClusterView& view) {
   if (tag_suffix_.empty() || store_.hash().empty()) return;
   const ClusterMember* const writer = leadership_.coordinator_in(view);
-  if (writer == nullptr || writer->is_self || writer->level() < lineage_level) return;
+  if (writer == nullptr || writer->is_self) return;
   if (!leadership_.coordinators().empty() && writer->id != leadership_.coordinators().front()) return;
   if (version_of(*writer) != store_.version() && !store_.has_diverged()) return;
   const std::string mark = start_of(*writer).append(store_.hash());
@@ -309,16 +306,13 @@ void Replication::notify(const std::shared_ptr<Notice>& notice, const std::strin
 /// Another node has a newer table: it says so, or a node that gossip does not reach sends it.
 void Replication::on_notice(const PeerCall& call, NodeDone reply) {
   const Value &document = call.body["document"], &version = call.body["version"], &hash = call.body["hash"];
-  // A coordinator of an earlier release sends no hash. It does not read `save_error`, and would count this node as
-  // confirmed.
-  auto respond = [this, is_earlier = !hash.is_string() && !document.is_string(),
-                  reply = std::move(reply)](const auto& taken) mutable {
+  auto respond = [this, reply = std::move(reply)](const auto& taken) mutable {
     if (!taken) return reply(fail(taken.error()));
     store_.writes().after_writes(
-        [this, is_earlier, own = own_version(), reply = std::move(reply)](const Result<void>& ended) mutable {
+        [this, own = own_version(), reply = std::move(reply)](const Result<void>& ended) mutable {
           const std::string error = ended ? std::string(store_.save_error()) : ended.error().message();
           if (error.empty()) return reply(own);
-          reply(is_earlier ? Result<Value>(fail(Errc::unavailable, error)) : own.set("save_error", error));
+          reply(own.set("save_error", error));
         });
   };
   if (document.is_string()) return accept_later(document.as_string(), std::move(respond));

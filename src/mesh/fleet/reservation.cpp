@@ -10,8 +10,7 @@
 namespace p2p {
 namespace {
 
-constexpr std::array<std::string_view, 5> claim_kinds{"drain", "reboot", "unasking_reboot", "restart",
-                                                      "repair"};
+constexpr std::array<std::string_view, 4> claim_kinds{"drain", "reboot", "restart", "repair"};
 constexpr std::array<std::string_view, 6> clearance_verdicts{"granted", "pending", "wait",
                                                              "blocked", "queued",  "refused"};
 
@@ -21,6 +20,12 @@ Enum reservation_word(std::span<const std::string_view> words, const Value& word
   if (found == words.end())
     throw Error(Errc::invalid_params, "unknown word " + word.as_string().substr(0, 64));
   return static_cast<Enum>(found - words.begin());
+}
+
+/// The previous release has another word for the reboot of a machine whose release it did not know when it made the plan.
+MachineClaim::Kind claim_kind_of(const Value& word) {
+  return word == Value("unasking_reboot") ? MachineClaim::Kind::reboot
+                                          : reservation_word<MachineClaim::Kind>(claim_kinds, word);
 }
 
 bool accepts_any_outage(const Acceptance& accepted) {
@@ -85,8 +90,7 @@ Result<ReservationRequest> ReservationRequest::read(const Value& value) {
                                .has_stopped = value["stopped"].as_bool(),
                                .is_change = value["change"] == Value(true)};
     for (const Value& row : value["claims"].as_array())
-      request.claims.push_back({row["node"].as_string(),
-                                reservation_word<MachineClaim::Kind>(claim_kinds, row["kind"]),
+      request.claims.push_back({row["node"].as_string(), claim_kind_of(row["kind"]),
                                 row["dependants"].get<std::vector<std::string>>(), row["begun"].as_bool(),
                                 row["insists"].as_bool(), row["services"].get<std::vector<std::string>>()});
     return request;

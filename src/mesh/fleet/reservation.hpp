@@ -23,11 +23,10 @@ void add_acceptance_to_order(const Acceptance& accepted, Value& order);
 
 struct MachineClaim {
   enum class Kind {
-    drain,            ///< the node is about to refuse calls
-    reboot,           ///< it moves its copies, and then makes a claim of the first kind itself
-    unasking_reboot,  ///< it moves them, but its release makes no claims
-    restart,          ///< it stops without moving them
-    repair            ///< it restarts only its unhealthy copy of the one service in `services`
+    drain,    ///< the node is about to refuse calls
+    reboot,   ///< it moves its copies, and then makes a claim of the first kind itself
+    restart,  ///< it stops without moving them
+    repair    ///< it restarts only its unhealthy copy of the one service in `services`
   };
   std::string node;
   Kind kind = Kind::drain;

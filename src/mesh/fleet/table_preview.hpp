@@ -10,9 +10,7 @@ namespace p2p {
 /// The table as `propose` would leave it, or the error with which that would fail. Nothing is written.
 template <class Table>
 [[nodiscard]] Result<Table> preview_edit(CoordinatorTable<Table>& table, const TableSpec& spec,
-                                         const typename CoordinatorTable<Table>::Edit& edit,
-                                         bool is_urgent = false) {
-  if (auto kept = table.check_coordinators(); !kept && !is_urgent) return fail(kept.error());
+                                         const typename CoordinatorTable<Table>::Edit& edit) {
   std::optional<Table> edited;
   // A commit makes its checks before it runs the edit, and changes nothing if that fails.
   const Result<void> stopped = table.commit([&](Table& current) -> Result<void> {

@@ -4,7 +4,6 @@
 
 #include "auth/jwt_parts.hpp"
 #include "model/error_table.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -23,8 +22,7 @@ std::optional<std::string> writer_to_relay_to(const Peers& peers, const Leadersh
   if (!leadership.is_standby()) return std::nullopt;
   const ClusterViewPtr view = peers.members();
   const ClusterMember* const writer = view->find(leadership.coordinators().front());
-  if (writer == nullptr || writer->is_self || !writer->is_living() || writer->level() < relay_level)
-    return std::nullopt;
+  if (writer == nullptr || writer->is_self || !writer->is_living()) return std::nullopt;
   return writer->id;
 }
 

@@ -21,12 +21,11 @@ constexpr std::int64_t inventory_format = 1;
 constexpr std::uint16_t usual_port = 8001;  // an audit record has only the port of the connection
 constexpr std::size_t max_seed_records = 100'000, max_seed_bytes = std::size_t{1} << 30;
 
-/// The writer; null when it is not alive, or is of a release without an inventory. `table` may be null.
+/// The writer; null when it is not alive. `table` may be null.
 const ClusterMember* coordinator_with_inventory(const ClusterView& view, const AccessTablePtr& table) {
   const bool has_roster = table != nullptr && !table->roster.members.empty();
   const auto found = std::ranges::find_if(view.members(), [&](const ClusterMember& member) {
     return member.role() == "coordinator" && member.status == MemberStatus::alive &&
-           !member.tag("proto_level").empty() &&
            (!has_roster || member.id == table->roster.members.front().node_id);
   });
   return found == view.members().end() ? nullptr : &*found;

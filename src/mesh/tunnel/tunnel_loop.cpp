@@ -241,7 +241,7 @@ void TunnelLoop::publish(bool is_forced) {
       !has_joined_ && !targets_.empty() && (!is_started_ || now - started_at_ < hubs_expected_within);
   if (!has_changed && !is_forced && status == before->join_status && is_joining == before->is_joining) return;
   std::vector<ClusterMember> members;
-  for (const auto& [id, member] : members_.members()) members.push_back(member);
+  for (const auto& [id, member] : members_.members()) shut_out_if_too_old(members.emplace_back(member));
   if (parts_.self.dials_out()) {
     ClusterMember& self = members.emplace_back(parts_.self);
     for (const Uplink& uplink : uplinks_)

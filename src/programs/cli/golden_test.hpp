@@ -11,12 +11,13 @@
 #include <unistd.h>
 
 #include "base/json/json.hpp"
+#include "base/time/calendar_time.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/terminal.hpp"
 
 namespace p2p::test {
 
-inline const WallTime page_time = *parse_wall_time("2026-11-22T12:00:00.000Z");
+inline const WallTime page_time = *read_rfc3339("2026-11-22T12:00:00.000Z");
 
 inline Value document(std::string_view text) { return json::parse(text).value(); }
 

@@ -555,9 +555,6 @@ Result<ChannelAccess> P2PClient::channel_access(const std::string& node) {
   if (!node.empty()) target.add("node", node);
   // The request renews an expired token, and leads to the coordinator if this node may not open the channel.
   const Result<Value> listed = get(target.text());
-  if (!listed && listed.error().code() == Errc::not_found)
-    return fail(Error(Errc::not_found, address() + " runs an earlier release, which lacks this command")
-                    .with("hint", "upgrade the node"));
   if (!listed) return fail(listed.error());
   return unchecked_channel_access();
 }

@@ -276,7 +276,6 @@ constexpr RoleRow role_table[] = {
     {"POST", "/peer/vars/report", "-----y"},
     {"POST", "/peer/inventory", "-----y"},
     {"GET", "/peer/deployments", "-----y"},
-    {"POST", "/peer/leases", "-----y"},
     {"POST", "/peer/leases/batch", "-----y"},
     {"POST", "/peer/leases/copy", "-----y"},
     {"POST", "/peer/leases/relayed", "-----y"},

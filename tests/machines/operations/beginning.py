@@ -1,15 +1,15 @@
-"""The company installs release 1.3.0, uses it, upgrades, and then describes its cluster in one file."""
+"""The company installs release 1.5.0, uses it, upgrades, and then describes its cluster in one file."""
 
 import re
 import subprocess
 
-from company import HERE, STATE, eventually
+from company import HERE
 from testbed.systemd import images
 from testbed.systemd.counter_service import COUNTER
 from testbed.systemd.program_guide import EXAMPLES, PAGE, PROGRAMS, blocks
 from testbed.systemd.upgrades import version_of
 
-OLD_VERSION, OLD_COMMIT = "1.3.0", "51357e35"
+OLD_VERSION, OLD_COMMIT = "1.5.0", "3ff90f7d"
 OLD_TREE = images.ROOT / "build/releases" / OLD_COMMIT
 CHAT_PORT = 8080
 BRIEFLY = "--healthy-for 3s --yes"
@@ -85,13 +85,7 @@ def roll_back(company, _):
     change_release(company, "rollback", OLD_VERSION)
 
 
-def finish_the_upgrade(company, _):
-    count = company.ask("call counter.add")
-    company.enter("p2p_admin upgrade finish --yes")
-    for machine in company.coordinators:
-        eventually("the store's conversion", lambda: machine.succeeds(f"test -e {STATE}/stores/counter.db"))
-    assert company.ask("call counter.add") == count + 1
-    company.enter("p2p_admin run --as root --yes -- systemctl enable --now p2p-admin-launch.socket")
+def change_the_client(company, _):
     company.laptop.run("kill $(cat /run/signatures.pid)")   # so far, it has used the old release's client
     company.start_stream("signatures")
 
@@ -130,4 +124,4 @@ def apply_the_file(company, _):
     company.start_stream("items")
 
 
-STEPS = use_the_old_release, upgrade, roll_back, upgrade, finish_the_upgrade, apply_the_file
+STEPS = use_the_old_release, upgrade, roll_back, upgrade, change_the_client, apply_the_file

@@ -1,6 +1,6 @@
 """The product as a whole, on machines with systemd: `./run test --long operations`.
 
-Three coordinators with nginx, two web machines, two database machines and a machine behind a hub are upgraded from release 1.3.0
+Three coordinators with nginx, two web machines, two database machines and a machine behind a hub are upgraded from release 1.5.0
 (beginning.py), and get the tutorial's application (application.py). They then serve requests for an hour, through planned work
 and accidents (incidents.py). After each step, the cluster must recover and have every confirmed write (ledger.py). In the rest
 of the hour, nothing may keep growing (growth.py).

@@ -148,7 +148,6 @@ ROUTES = [
     ("POST", "/peer/vars/own", "node"),
     ("POST", "/peer/vars/report", "node"),
     ("GET", "/peer/deployments", "node"),
-    ("POST", "/peer/leases", "node"),
     ("POST", "/peer/leases/batch", "node"),
     ("POST", "/peer/leases/copy", "node"),
     ("POST", "/peer/leases/relayed", "node"),

@@ -4,7 +4,7 @@
 
 #include "base/secrets/digest.hpp"
 #include "fleet/availability.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/rights.hpp"
 #include "net/http_client/http_client_connection.hpp"
 #include "service_layer/http/query.hpp"
@@ -101,26 +101,26 @@ class Forwarding : public std::enable_shared_from_this<Forwarding> {
     });
   }
 
-  [[nodiscard]] Error writer_lacks(std::string_view parameter) const {
-    return {Errc::conflict,
-            fmt::format("{}: the writer {} runs an earlier release, which lacks it; nothing was changed",
-                        parameter, writer_)};
-  }
-
-  /// An earlier release ignores these parameters in a forwarded request, and would make the change.
+  /// An earlier release ignores parameters that it lacks in a forwarded request, and would make the change. With three
+  /// coordinators, even one that is too old for the cluster can be the writer, because etcd elects it.
   [[nodiscard]] Result<void> check_writer_knows_query() const {
     const ClusterViewPtr view = api_.node.peers().members();
     const ClusterMember* const writer = view->find(writer_);
-    if (writer != nullptr && writer->level() >= safe_defaults_level) return {};
+    if (writer != nullptr && !is_previous_release(writer->level())) return {};
+    if (writer != nullptr && is_too_old(writer->level()))
+      return fail(Errc::conflict, fmt::format("the writer {} runs a release before {}; nothing was changed",
+                                              writer_, previous_release));
     const Result<Query> query = Query::parse(copy_.request.http.query, copy_.request.route->query);
     if (!query) return fail(query.error());
-    if (query->has("accept")) return fail(writer_lacks("accept"));
-    if (writer != nullptr && writer->level() >= forwarded_dry_run_level) return {};
-    if (query->has("dry_run") && !copy_.request.http.query.contains("dry_run"))
-      return fail(writer_lacks("dry_run"));
-    if (writer != nullptr && writer->level() >= readiness_level) return {};
-    for (const char* name : {"dry_run", "keep_available"})
-      if (query->has(name)) return fail(writer_lacks(name));
+    for (const char* name : {"accept", "if_version"})
+      if (query->has(name))
+        return fail(
+            Errc::conflict,
+            fmt::format("{}: the writer {} runs an earlier release, which lacks it; nothing was changed",
+                        name, writer_));
+    if (writer == nullptr && (query->has("dry_run") || query->has("keep_available")))
+      return fail(Errc::conflict,
+                  fmt::format("the release of the writer {} is not known yet; nothing was changed", writer_));
     return {};
   }
 
@@ -165,9 +165,6 @@ class Forwarding : public std::enable_shared_from_this<Forwarding> {
                  : response.error().detail()["sent"] == Value(false);
     if (was_not_handled) return after(writer_check_pause, &Forwarding::attempt);
     if (!response) return report_unknown("its response was lost (" + response.error().message() + ')');
-    if (response->status == 400 &&
-        json::parse(response->body).value_or(Value())["detail"] == Value("unknown query parameter dry_run"))
-      return respond_error(api_, copy_.request, exchange_, writer_lacks("dry_run"));
     if (response->status >= 400) return relay(*response);
     // The client's next request may read the change from this node.
     store_.catch_up([self = shared_from_this(), kept = *std::move(response)](bool) { self->relay(kept); });

@@ -25,11 +25,6 @@ std::string problem_row_key(ProblemRow row) {
   return json::dump(to_response(row));
 }
 
-void add_problem_node(ProblemRow& merged, const ProblemRow& reported, const std::string& node) {
-  if (merged.id.is(ProblemCode::unclassified)) merged.id = reported.id;
-  merged.nodes.push_back(node);
-}
-
 /// A stopped copy reports the files that it last loaded, but loads the present ones when it is enabled.
 bool reports_stopped_copy(const ProblemReport& report, const std::string& service) {
   return std::ranges::any_of(report.problems, [&](const ProblemRow& row) {
@@ -50,13 +45,10 @@ std::string starting_copies_text(const std::map<std::string, std::string>& steps
 
 void ClusterProblems::add(const std::string& node, const ProblemReport& report) {
   for (const ProblemRow& row : report.problems)
-    add_problem_node(problems_.try_emplace(problem_row_key(row), row).first->second, row, node);
+    problems_.try_emplace(problem_row_key(row), row).first->second.nodes.push_back(node);
   for (const ProblemRow& row : report.warnings) add_warning(node, row);
-  for (const auto& [service, program] : report.programs) {
-    if (reports_stopped_copy(report, service)) continue;
-    add_version(programs_[service], program, node);
-    if (!report.running && program.version) running_on_older_.insert(service);
-  }
+  for (const auto& [service, program] : report.programs)
+    if (!reports_stopped_copy(report, service)) add_version(programs_[service], program, node);
   if (report.running) running_.insert(report.running->begin(), report.running->end());
   for (const auto& [folder, step] : report.starting) starting_[folder][node] = step;
 }
@@ -66,16 +58,12 @@ void ClusterProblems::add_warning(const std::string& node, ProblemRow row) {
   const std::string about = row.about.empty() ? node : std::exchange(row.about, {});
   const std::string key = problem_row_key(row);
   if (warned_.emplace(key, about).second)
-    add_problem_node(warnings_.try_emplace(key, row).first->second, row, about);
+    warnings_.try_emplace(key, row).first->second.nodes.push_back(about);
 }
 
 void ClusterProblems::expect_running(const Value& folders, const Value& rows) {
   std::set<std::string> expected;
   insert_names(expected, folders);
-  // A service may have another name than its folder, so an unknown one on an older node may be any of them.
-  const char* const doubt = std::ranges::includes(expected, running_on_older_)
-                                ? ""
-                                : ", unless a node of an earlier release runs it under another name";
   for (const Value& row : rows.as_array()) {  // of nodes that have not answered, and during a reload
     if (row["status"] != Value("alive")) continue;
     std::set<std::string> offered;
@@ -88,7 +76,7 @@ void ClusterProblems::expect_running(const Value& folders, const Value& rows) {
   for (const std::string& folder : expected) {
     if (running_.contains(folder)) continue;
     const auto starting = starting_.find(folder);
-    const std::string remark = starting == starting_.end() ? doubt : starting_copies_text(starting->second);
+    const std::string remark = starting == starting_.end() ? "" : starting_copies_text(starting->second);
     const ProblemRow row =
         ProblemRow::of_service(make_problem(ProblemCode::service_runs_nowhere, {folder, remark}));
     problems_.emplace(problem_row_key(row), row);

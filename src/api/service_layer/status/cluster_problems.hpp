@@ -34,7 +34,6 @@ class ClusterProblems {
   std::set<std::pair<std::string, std::string>> warned_;                // the key of a warning, and its node
   std::set<std::string> running_;                                       // folders
   std::map<std::string, std::map<std::string, std::string>> starting_;  // steps, by folder and node
-  std::set<std::string> running_on_older_;  // names of services, on nodes that do not report folders
 };
 
 }  // namespace p2p

@@ -50,16 +50,6 @@ TEST(ClusterProblems, different_versions_are_told_with_the_most_common_first) {
      "versions": [{"version": "1", "program": "new", "nodes": ["b", "c"]}, {"version": "1", "program": "old", "nodes": ["a"]}]}])"));
 }
 
-TEST(ClusterProblems, nodes_with_and_without_codes_share_a_row) {
-  ClusterProblems all;
-  all.add("a", report(Value::from_json(R"([{"kind": "folder", "reason": "x"}])"), "aaa"));
-  all.add("b", {.problems = {ProblemRow::of(make_problem(ProblemCode::services_folder_invalid, {"x"}))}});
-  const ProblemList list = all.take(Value::array());
-  ASSERT_EQ(list.problems.size(), 1U);
-  EXPECT_EQ(list.problems[0].id.code, "services_folder_invalid");
-  EXPECT_EQ(list.problems[0].nodes.size(), 2U);
-}
-
 TEST(ClusterProblems, a_later_code_is_passed_on_and_an_unreadable_row_is_reported) {
   const ProblemReport later = report(Value::from_json(R"([{"kind": "fan", "reason": 7},
     {"kind": "fan", "code": "fan_stopped", "subject": "fan 2", "scope": {"machine": true, "rack": 3}, "caused_by": "heat"}])"),

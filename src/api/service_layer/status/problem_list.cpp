@@ -115,8 +115,7 @@ std::vector<Problem> problem_summary(const Value& status, const ProblemList& lis
 }
 
 std::string hint_with_code(const Problem& problem) {
-  return problem.id.is(ProblemCode::unclassified) ? problem.hint
-                                                  : problem.hint + "  # " + cell_text(problem.id.code);
+  return problem.id.code.empty() ? problem.hint : problem.hint + "  # " + cell_text(problem.id.code);
 }
 
 }  // namespace p2p

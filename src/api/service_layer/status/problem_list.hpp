@@ -1,5 +1,5 @@
 // The one list of what is wrong with the cluster: the member `summary` of GET /cluster/problems. `status`, `doctor`, the
-// dashboard, MCP and the metric p2p_cluster_problems show it. For a node of an earlier release, which has no such
+// dashboard, MCP and the metric p2p_cluster_problems show it. If the response has no such
 // member, the command line calls the same function.
 //
 // Pure. Threads: any.

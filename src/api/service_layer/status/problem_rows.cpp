@@ -2,7 +2,6 @@
 
 #include "model/documents/fields.hpp"
 #include "model/value_text.hpp"
-#include "service_layer/status/older_problems.hpp"
 
 namespace p2p {
 
@@ -36,12 +35,11 @@ std::span<const Value> reported_items(const Value& list) {
   return list.is_array() ? std::span(list.as_array()) : std::span<const Value>();
 }
 
-std::vector<ProblemRow> read_problem_rows(const Value& list, bool are_warnings) {
+std::vector<ProblemRow> read_problem_rows(const Value& list) {
   std::vector<ProblemRow> rows;
   for (const Value& given : reported_items(list)) {
     if (!given.is_object()) continue;
     Result<ProblemRow> row = from_response<ProblemRow>(given);
-    if (row && row->id.code.empty()) row->id = older_identity(*row, are_warnings);
     rows.push_back(row ? *std::move(row) : ProblemRow::of(unreadable_problem(row.error())));
   }
   return rows;
@@ -53,7 +51,6 @@ Problem read_summary_row(const Value& given) {
     const FeatureProblem unread = unreadable_problem(row.error());
     return {unread.reason, "p2p_admin doctor", unread.id};
   }
-  if (row->id.code.empty()) row->id = older_identity(*row);
   return *std::move(row);
 }
 
@@ -175,8 +172,7 @@ std::optional<ProblemRow> ProblemRow::of_state(const std::string& name, const Va
 }
 
 ProblemReport ProblemReport::read(const Value& given) {
-  ProblemReport report{read_problem_rows(given["problems"], false),
-                       read_problem_rows(given["warnings"], true)};
+  ProblemReport report{read_problem_rows(given["problems"]), read_problem_rows(given["warnings"])};
   if (given["programs"].is_object())
     for (const auto& [service, program] : given["programs"].as_object()) {
       if (auto version = from_response<ReportedVersion>(program))
@@ -195,7 +191,7 @@ ProblemReport ProblemReport::read(const Value& given) {
 }
 
 ProblemList ProblemList::read(const Value& given) {
-  ProblemList list{read_problem_rows(given["problems"], false), read_problem_rows(given["warnings"], true)};
+  ProblemList list{read_problem_rows(given["problems"]), read_problem_rows(given["warnings"])};
   if (given["nodes"].is_array()) list.nodes = given["nodes"].as_array();
   for (const Value& row : reported_items(given["summary"])) list.summary.push_back(read_summary_row(row));
   return list;

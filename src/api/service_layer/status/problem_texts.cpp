@@ -10,6 +10,7 @@
 
 #include "base/log/log.hpp"
 #include "model/method_path.hpp"
+#include "model/previous_release.hpp"
 #include "model/service_health.hpp"
 
 namespace p2p {
@@ -29,6 +30,23 @@ std::vector<std::string> escaped_ids(std::vector<std::string> ids) {
 
 bool has(const Value& list, const Value& item) {
   return list.is_array() && std::ranges::find(list.as_array(), item) != list.as_array().end();
+}
+
+/// The release of a machine that has never been online is unknown.
+bool has_too_old_release(const Value& node) {
+  const Value& metadata = node["metadata"];
+  return node["status"] == Value("dead") && !string_or_empty(metadata["version"]).empty() &&
+         is_too_old(metadata["protocol_level"].get<std::int64_t>(protocol_level));
+}
+
+Problem too_old_problem(const Value& node) {
+  const std::string name = cell_text(node["node_id"]);
+  return {fmt::format("node {} has release {}, and is left out of the cluster, which needs {} or later", name,
+                      cell_text(node["metadata"]["version"]), previous_release),
+          "on " + name + ": stop the node, install the new package, and start the node",
+          make_problem(ProblemCode::release_too_old).id,
+          {},
+          {name}};
 }
 
 /// The word for what is wrong with a node; empty: nothing.
@@ -122,7 +140,12 @@ std::string coord_option(const Value& nodes, const Value& ids) {
 std::vector<Problem> ProblemTexts::of_nodes(
     const std::function<std::string(const Value& node)>& reason) const {
   std::vector<NodeGroup> groups;
+  std::vector<Problem> problems;
   for (const Value& node : nodes.as_array()) {
+    if (has_too_old_release(node) && node["in_inventory"] != Value(false)) {
+      problems.push_back(too_old_problem(node));
+      continue;
+    }
     const std::string condition = condition_of(node);
     if (condition.empty()) continue;
     const std::string why = reason(node);
@@ -131,7 +154,6 @@ std::vector<Problem> ProblemTexts::of_nodes(
     (same == groups.end() ? groups.emplace_back(NodeGroup{condition, why, {}}) : *same)
         .nodes.push_back(&node);
   }
-  std::vector<Problem> problems;
   for (const auto& [condition, why, members] : groups) {
     const ProblemIdentity id = make_problem(code_of_condition(condition)).id;
     const bool is_silent = id.is(ProblemCode::node_missing);

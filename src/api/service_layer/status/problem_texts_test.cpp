@@ -31,7 +31,7 @@ using Lines = std::vector<std::string>;
 TEST(ProblemTexts, name_the_nodes_and_the_command_that_shows_more) {
   const Value nodes = two_nodes();
   const ProblemList found = parsed(R"({"problems":[
-    {"kind":"audit","reason":"No space left","nodes":["b"]},
+    {"kind":"audit","code":"audit_unwritable","reason":"No space left","nodes":["b"]},
     {"kind":"folder","reason":"main.py belongs into a folder","nodes":["b"]},
     {"kind":"service","service":"shop","status":"failed","reason":{"step":"load","message":"no main"},"nodes":["a","b"]},
     {"kind":"service","service":"old","status":"running","update":{"reason":{"file":"old/main.py","line":3,"message":"no"}},

@@ -8,6 +8,7 @@ namespace p2p {
 enum class ProblemCode : std::uint8_t {
   // Machines
   node_missing,
+  release_too_old,
   node_silent,
   node_degraded,
   node_starting,
@@ -81,7 +82,6 @@ enum class ProblemCode : std::uint8_t {
   data_split,
   data_pinned,
   store_damaged,
-  store_needs_upgrade,
   store_unreachable,
   store_failing,
   standby_behind,
@@ -137,10 +137,8 @@ enum class ProblemCode : std::uint8_t {
   // Any feature
   table_damaged,
   table_awaits_merge,
-  table_needs_upgrade,
   row_skipped,
   problems_unreadable,
-  unclassified,
 };
 
 }  // namespace p2p

@@ -26,6 +26,9 @@ constexpr ProblemType all[]{
     {.code = node_missing, .name = "node_missing", .kind = "missing",
      .meaning = "A machine is dead, is suspected to be, or has left.",
      .remedy = "Start its node, or remove it with `p2p_admin forget NODE`."},
+    {.code = release_too_old, .name = "release_too_old", .kind = "missing",
+     .meaning = "A machine has a release before 1.5.0, so the cluster treats it as dead.",
+     .remedy = "On that machine, stop the node, install this release, and start the node."},
     {.code = node_silent, .name = "node_silent", .kind = "silent",
      .meaning = "A live node has not reported its problems in time.",
      .remedy = "Check its load and its connection with `p2p_admin doctor`."},
@@ -328,10 +331,6 @@ constexpr ProblemType all[]{
      .names = &ProblemScope::service, .subject = "the store of {0}", .text = "{1}",
      .meaning = "The store of a service cannot be read.",
      .remedy = "Restore a backup, or empty it with `p2p_admin store rm NAME`."},
-    {.code = store_needs_upgrade, .name = "store_needs_upgrade", .kind = "store", .is_of_cluster = true,
-     .subject = "the stores of services refuse writes", .text = "{0}",
-     .meaning = "Stores refuse writes, because a coordinator runs an earlier release.",
-     .remedy = "Upgrade or remove that coordinator."},
     {.code = store_unreachable, .name = "store_unreachable", .kind = "store", .is_of_cluster = true,
      .names = &ProblemScope::service, .subject = "{0} on {1}", .text = "{0} on {1}: {2}",
      .meaning = "A copy of a service cannot reach its store.",
@@ -558,9 +557,6 @@ constexpr ProblemType all[]{
      .text = "this standby does not use its {0} until the restored writer has merged them; see the writer's log",
      .meaning = "A standby's table differs from that of a restored writer.",
      .remedy = "Wait for the merge. If it does not happen, read the writer's log."},
-    {.code = table_needs_upgrade, .name = "table_needs_upgrade", .is_of_cluster = true, .subject = "{0}",
-     .text = "{0}",
-     .meaning = "A coordinator runs a release that cannot keep a table.", .remedy = "Upgrade that coordinator."},
     {.code = row_skipped, .name = "row_skipped", .is_of_cluster = true, .subject = "{0}",
      .text = "{0}: this release cannot read it ({1}); upgrade this node, or set it again or remove it",
      .meaning = "A stored row is kept but not used, because it is invalid or requires a later release.",
@@ -570,13 +566,10 @@ constexpr ProblemType all[]{
      .text = "the problems of the cluster could not be read: {0}",
      .meaning = "The list of problems, or one of its rows, could not be read.",
      .remedy = "Run `p2p_admin doctor`, with the newest release in the cluster."},
-    {.code = unclassified, .name = "unclassified", .subject = "{0}", .text = "{0}",
-     .meaning = "A node of release 1.3.0 or earlier reports a problem whose code cannot be determined.",
-     .remedy = "Follow the message."},
 };
 // clang-format on
 
-static_assert(std::size(all) == static_cast<std::size_t>(unclassified) + 1);
+static_assert(std::size(all) == static_cast<std::size_t>(problems_unreadable) + 1);
 static_assert(std::ranges::all_of(all, [](const ProblemType& type) {
   return &type == &all[static_cast<std::size_t>(type.code)];
 }));

@@ -1,7 +1,7 @@
 // The one table of problems. docs/reference/problems.md is generated from it.
 //
 // Never change the `kind`, `subject` or `is_of_cluster` of a released code: open notifications are keyed by them, so receivers
-// would get a false "resolved". Release 1.3.0 derives the subject from the first clause of `text`, so keep that too.
+// would get a false "resolved".
 //
 // Constant. Threads: any.
 #pragma once

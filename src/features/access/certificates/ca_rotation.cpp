@@ -8,9 +8,7 @@
 #include <fmt/format.h>
 
 #include "access/table/change_outcome.hpp"
-#include "access/table/earlier_nodes.hpp"
 #include "base/secrets/digest.hpp"
-#include "model/protocol_level.hpp"
 #include "pki/ca_bundle.hpp"
 #include "state/network_files.hpp"
 
@@ -149,8 +147,6 @@ Result<void> CaRotation::check_beginning() const {
     return fail(Errc::conflict,
                 "the rotation was begun too often; start a coordinator that has the key of the newest CA, "
                 "and finish it");
-  if (const std::string old = earlier_nodes(parts_.node, ca_rotation_level); !old.empty())
-    return fail(Errc::conflict, "nodes of an earlier release cannot move to a new CA; first upgrade " + old);
   return {};
 }
 

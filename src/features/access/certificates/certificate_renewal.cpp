@@ -15,13 +15,6 @@ bool report_missing_hosts(const HostClaim& claim, const CertificateInfo& certifi
                           Log& log) {
   for (const std::string& host : claim.hosts()) {
     if (std::ranges::binary_search(certificate.hosts, host)) continue;
-    if (!refused.is_array()) {
-      log.info("Main",
-               "certificate: does not include {}, so browsers and curl cannot reach this node by that name; "
-               "the coordinator runs an earlier release, so upgrade it",
-               host);
-      continue;
-    }
     for (const Value& row : refused.as_array())
       if (row["host"] == Value(host) && row["reason"].is_string())
         log.warn("Main",

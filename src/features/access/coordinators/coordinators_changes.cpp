@@ -7,9 +7,7 @@
 #include "access/coordinators/coordinators.hpp"
 #include "access/table/access_preview.hpp"
 #include "access/table/change_outcome.hpp"
-#include "access/table/earlier_nodes.hpp"
 #include "etcd/etcd_program.hpp"
-#include "model/protocol_level.hpp"
 #include "state/cluster_keys.hpp"
 #include "state/generation.hpp"
 #include "state/restore_mark.hpp"
@@ -37,9 +35,6 @@ Result<void> Coordinators::check_addition(const std::string& node_id, const Join
   if (trial.authority.is_rotating())
     return fail(Errc::conflict, "no coordinator can join while the CA is being replaced",
                 Value{{"hint", "first run: p2p_admin keys rotate ca --finish"}});
-  if (const std::string old = earlier_nodes(parts_.node, standby_level); !old.empty())
-    return fail(Errc::conflict,
-                "nodes of an earlier release cannot tell a standby from the writer; first upgrade " + old);
   const bool has_journals = trial.has_series() || parts_.etcd->all_read_journals();
   const bool has_databases = state_format(parts_.node.state) >= databases_format;
   if (request != nullptr &&
@@ -49,8 +44,6 @@ Result<void> Coordinators::check_addition(const std::string& node_id, const Join
                     " runs or may return to an earlier release, which cannot read this cluster's state; "
                     "upgrade it and run `p2p_admin upgrade finish` first; the join token is still valid");
   if (!trial.uses_etcd()) return {};
-  if (const std::string old = earlier_nodes(parts_.node, etcd_level, "coordinator"); !old.empty())
-    return fail(Errc::conflict, "an earlier release supports only two coordinators; first upgrade " + old);
   // etcd starts with this node's stores of services, which then replace those of the standby.
   const Value report = parts_.node.view.own_problems();
   for (const Value& problem : report["problems"].as_array())
@@ -61,9 +54,7 @@ Result<void> Coordinators::check_addition(const std::string& node_id, const Join
   if (const std::string problem = etcd_version_problem(own); !problem.empty())
     return unfit_etcd(parts_.node.facts.node_id, problem);
   if (request == nullptr) return {};
-  if (!request->has_etcd)
-    return lacks_etcd(node_id +
-                      " (or it runs an earlier release of p2p_admin); the join token is still valid");
+  if (!request->has_etcd) return lacks_etcd(node_id + "; the join token is still valid");
   if (request->etcd_version)
     if (const std::string problem = etcd_version_problem(*request->etcd_version, own, is_shared());
         !problem.empty())

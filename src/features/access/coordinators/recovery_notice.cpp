@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/json/json.hpp"
+#include "base/time/calendar_time.hpp"
 #include "model/value_text.hpp"
 #include "state/restore_mark.hpp"
 
@@ -25,7 +26,7 @@ void RecoveryNotice::use(const Value& document) {
   term_before_ =
       static_cast<std::uint64_t>(saved_term.kind() == Value::Kind::integer ? saved_term.as_int() : 0);
   may_lack_writes_ = document["has_all_writes"] != Value(true);
-  recovered_at_ = parse_wall_time(document["at"].is_string() ? document["at"].as_string() : "");
+  recovered_at_ = read_rfc3339(document["at"].is_string() ? document["at"].as_string() : "");
 }
 
 Result<void> RecoveryNotice::write(const Value& document) {

@@ -157,12 +157,6 @@ Result<void> Enrolment::check_dial_out(const JoinTerms& terms) const {
   if (parts_.access_table()->hubs().empty())
     return fail(Errc::conflict, "the cluster has no hub that machines could dial",
                 Value{{"hint", "make a node one: p2p_admin hub add NODE --address HOST:PORT"}});
-  const ClusterViewPtr view = parts_.members();
-  for (const ClusterMember& member : view->members())
-    if (terms.forbids_calls && member.is_living() && member.is_node() && !member.knows_hubs())
-      return fail(
-          Errc::conflict,
-          member.id + " runs an earlier release, which would not enforce --no-calls; upgrade it first");
   return {};
 }
 

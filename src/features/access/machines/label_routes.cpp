@@ -18,7 +18,6 @@
 #include "fleet/confirmation.hpp"
 #include "fleet/fan_out.hpp"
 #include "fleet/replicated_table.hpp"
-#include "model/protocol_level.hpp"
 #include "service_layer/batch_route.hpp"
 
 namespace p2p {
@@ -70,8 +69,6 @@ void notify_machine(AccessContext& node, const InventorySync& inventory, const s
   const Machine* const machine = inventory.inventory().find(id);
   if (member == nullptr || machine == nullptr || !member->is_living())
     return done(fail(Errc::node_unreachable, "the machine is off; it gets its labels when it returns"));
-  if (node.view.row_of(*member).level() < labels_level)
-    return done(fail(Errc::unavailable, "it runs an older release, and gets its labels when it is upgraded"));
   request_confirmation(
       node.peers, label_notice,
       {.node = id, .body = machine->labels.document(), .timeout = Replication::confirm_timeout},

@@ -10,7 +10,6 @@
 #include "base/secrets/digest.hpp"
 #include "fleet/format_permit.hpp"
 #include "fleet/table_preview.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -115,12 +114,7 @@ Result<std::vector<SsoLogin>> SingleSignOn::logins_of(const std::string& user) {
 }
 
 Result<void> SingleSignOn::permit() const {
-  const ClusterViewPtr view = node_.peers.members();
-  for (const std::string& id : node_.leadership.other_coordinators())
-    if (const ClusterMember* const other = view->find(id); other != nullptr && other->level() < teams_level)
-      return fail(Errc::conflict,
-                  "single sign-on: the coordinator " + id + " runs an earlier release; upgrade it first");
-  if (auto permitted = check_format_5(node_.leadership, node_.peers, node_.state); !permitted)
+  if (auto permitted = check_format_5(node_.leadership, node_.state); !permitted)
     return fail(permitted.error().code(), "single sign-on: " + permitted.error().message(),
                 permitted.error().detail());
   return {};
@@ -248,23 +242,20 @@ void SingleSignOn::save(const std::optional<SsoProvider>& next, const AccessTabl
     return status;
   };
   if (preview) {
-    const Result<SsoTable> edited = preview_edit(table_, sso_table_spec, edit, !next);
+    const Result<SsoTable> edited = preview_edit(table_, sso_table_spec, edit);
     return done(edited ? Result<SsoStatus>(report(*edited)) : fail(edited.error()));
   }
   if (auto raised = next ? raise_format_for_databases(node_.state) : Result<void>(); !raised)
     return done(fail(raised.error()));
-  table_.propose(
-      edit,
-      [this, report, differences,
-       done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
-        if (!confirmations) return done(fail(confirmations.error()));
-        SsoStatus status = report(table_.snapshot());
-        status.has_changed_table = true;
-        status.confirmations = *confirmations;
-        status.differences = differences;
-        done(std::move(status));
-      },
-      !next);
+  table_.propose(edit, [this, report, differences,
+                        done = std::move(done)](const Result<Confirmations>& confirmations) mutable {
+    if (!confirmations) return done(fail(confirmations.error()));
+    SsoStatus status = report(table_.snapshot());
+    status.has_changed_table = true;
+    status.confirmations = *confirmations;
+    status.differences = differences;
+    done(std::move(status));
+  });
 }
 
 void SingleSignOn::tick() {

@@ -1,6 +1,7 @@
 #include "access/tokens/peer_identity.hpp"
 
 #include "access/tokens/token_keys.hpp"
+#include "model/previous_release.hpp"
 #include "pki/serial_number.hpp"
 
 namespace p2p {
@@ -61,6 +62,9 @@ Result<void> PeerIdentity::check_member(const Caller& peer) const {
                                      "), but only other nodes may send it");
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* member = view->find(peer.subject);
+  if (member != nullptr && is_too_old(member->level()))
+    return fail(Errc::forbidden, "request refused: the release of " + peer.subject +
+                                     " is too old for this cluster; stop its node, and upgrade it");
   if (member == nullptr || member->status == MemberStatus::dead || member->status == MemberStatus::left)
     return fail(
         Errc::forbidden,

@@ -11,7 +11,6 @@
 #include "access/users/user_texts.hpp"
 #include "auth/jwt_parts.hpp"
 #include "base/secrets/digest.hpp"
-#include "model/protocol_level.hpp"
 #include "state/cluster_keys.hpp"
 
 namespace p2p {
@@ -145,16 +144,6 @@ std::vector<DeviceRow> AccessControl::devices_of(const User& user) const {
   return rows;
 }
 
-std::vector<std::string> AccessControl::earlier_coordinator_warnings() const {
-  const ClusterViewPtr view = parts_.peers.members();
-  for (const std::string& id : parts_.leadership.other_coordinators())
-    if (const ClusterMember* const other = view->find(id); other != nullptr && other->level() < teams_level)
-      return {"the coordinator " + id +
-              " runs an earlier release, and may undo this change if it ever merges tables after a restore; "
-              "upgrade it"};
-  return {};
-}
-
 std::string AccessControl::owner_of_device(const std::string& id) const {
   const AccessTablePtr current = table();
   for (const User& user : current->users)
@@ -203,7 +192,6 @@ void AccessControl::revoke_tokens(const RevocationRequest& request, Done done, c
                      subject + " is a group, which has no tokens; revoke those of its members",
                      Value{{"hint", "p2p_admin user show " + subject}}));
   result.device_of = owner_of_device(id);
-  if (!result.device_of.empty()) result.warnings = earlier_coordinator_warnings();
   if (const AccessTablePtr current = table(); const User* const user = current->find_user(subject))
     for (const ApiKey& key : user->api_keys)
       result.warnings.push_back(

@@ -150,8 +150,6 @@ class AccessControl {
   void log_in(const LoginRequest& request, AccessDone<GrantedLogin> done);
   /// The id of an API key, join or claim token that is longer than `part`; empty: none.
   [[nodiscard]] std::string id_that_begins_with(std::string_view part) const;
-  /// Empty, or one warning that a coordinator would not keep a change of roles or devices in a merge.
-  [[nodiscard]] std::vector<std::string> earlier_coordinator_warnings() const;
   [[nodiscard]] std::string owner_of_device(const std::string& id) const;
   [[nodiscard]] Result<std::vector<SsoLogin>> sso_logins_of(const User& user) const;
   [[nodiscard]] Result<void> preview_change(const AccessStore::Edit& edit, Differences& differences) const;

@@ -85,12 +85,6 @@ TEST_F(AccessControlTest, a_node_whose_disk_is_full_enforces_a_removal_and_saves
     EXPECT_EQ(removed["unsaved"][0]["node_id"], Value("web3"));
     EXPECT_FALSE(logs_in('e', "eve", "web3"));
     EXPECT_EQ(node("web3").sync->problems().size(), 1U);
-    test_fleet::deliver(*node("web3").peers, "web1",
-                        {.node = "web3", .purpose = {}, .target = "/peer/access", .json = R"({"version":1})"},
-                        [](const Result<std::string>& answer) {
-                          EXPECT_FALSE(answer)
-                              << "a coordinator of an earlier release would take it for a confirmation";
-                        });
   }
   loop.advance(Replication::poll_interval);
   node("web3").sync->tick();

@@ -238,8 +238,7 @@ void AccessControl::set_user(const std::string& name, const UserUpdate& update, 
     return next.set_role(name, update.role.value_or(known->own_role()), now);
   };
   revoke(also_last_admin ? edit : keeping_an_administrator(name, edit),
-         {.name = name, .old_role = known->effective_role(), .warnings = earlier_coordinator_warnings()},
-         std::move(done), preview);
+         {.name = name, .old_role = known->effective_role()}, std::move(done), preview);
 }
 
 void AccessControl::remove_user(std::string_view name, bool also_last_admin, Done done,

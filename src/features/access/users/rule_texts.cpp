@@ -10,38 +10,16 @@
 #include "access/access_context.hpp"
 #include "auth/unreadable_rows.hpp"
 #include "feature/variables.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
-namespace {
-
-RuleMachine rule_machine_of(const ClusterMember& member) {
-  const std::string_view tag = member.tag("proto_level");
-  int level = 1;
-  std::from_chars(tag.data(), tag.data() + tag.size(), level);
-  const bool is_known = !member.is_self && member.is_living();
-  return {member.id,
-          member.labels,
-          is_known && level < rules_level,
-          is_known && level < runbook_rules_level,
-          is_known && level < teams_level,
-          !member.is_self && !tag.empty() && level < owners_level};
-}
-
-bool is_unknown_to_writer(const Rule& rule, const RuleMachine& coordinator) {
-  if (rule.kind() == Action::mute) return coordinator.lacks_teams;
-  return coordinator.lacks_owners && (rule.kind() == Action::own || rule.kind() == Action::review);
-}
-
-}  // namespace
 
 std::vector<RuleMachine> rule_machines(const ClusterView* machines, const Rights::Nodes& ids) {
   std::vector<RuleMachine> found;
   found.reserve(ids.size());
   for (const std::string& id : ids) {
     const ClusterMember* const member = machines == nullptr ? nullptr : machines->find(id);
-    found.push_back(member == nullptr ? RuleMachine{id} : rule_machine_of(*member));
+    found.push_back(member == nullptr ? RuleMachine{id} : RuleMachine{member->id, member->labels});
   }
   return found;
 }
@@ -65,13 +43,13 @@ RuleRow describe_rule(const User& user, const Rule& rule, const ClusterView& mac
 }
 
 RuleDescriber::RuleDescriber(const ClusterView& view) : view_(view) {
-  for (const ClusterMember& member : view.members()) machines_.push_back(rule_machine_of(member));
+  for (const ClusterMember& member : view.members()) machines_.push_back({member.id, member.labels});
 }
 
 RuleRow RuleDescriber::row(const User& user, const Rule& rule, bool only_counts) {
   std::vector<bool>& selection = selections_[{rule.nodes, rule.labels}];
   while (selection.size() < machines_.size()) selection.push_back(rule.selects(machines_[selection.size()]));
-  std::vector<std::string> warnings = rule.warnings(), older;
+  std::vector<std::string> warnings = rule.warnings();
   const bool is_root = rule.amounts_to_root();
   std::vector<std::string> selected;
   std::size_t count = 0;
@@ -80,22 +58,13 @@ RuleRow RuleDescriber::row(const User& user, const Rule& rule, bool only_counts)
     const RuleMachine& machine = machines_[i];
     ++count;
     if (!only_counts) selected.emplace_back(machine.id);
-    if ((machine.lacks_teams || machine.lacks_owners) && !rule.has_effect_on(machine))
-      older.push_back(machine.id);
     if (is_root && view_.members()[i].role() == "coordinator")
       warnings.push_back("it includes the coordinator " + machine.id + ", which controls the whole cluster");
   }
-  for (std::size_t i = 0; i < machines_.size(); ++i)
-    if (is_unknown_to_writer(rule, machines_[i]) && view_.members()[i].role() == "coordinator")
-      warnings.push_back("this rule has no effect while " + machines_[i].id +
-                         " is the writer; upgrade p2p_admin there");
   if (count == 0)
     warnings.emplace_back(
         "no machine matches this rule at the moment; check its node names and labels, unless it is meant for "
         "machines that will match later");
-  if (!older.empty())
-    warnings.push_back(
-        fmt::format("this rule has no effect on {} until p2p_admin is upgraded there", names_text(older)));
   if (user.role == Role::admin)
     warnings.push_back(user.name + (user.is_group() ? " has the admin role" : " is an administrator") +
                        ", and needs no rules");
@@ -139,16 +108,10 @@ CanDecision describe_decision(const Rights& rights, const CallerPtr& user, const
     return row(true, {}, fmt::format("{} has the {} role", user->subject, role_name(user->role)));
   const std::span<const Rule> rules = rights.rules_of(*user);
   const Result<CallerPtr> admitted = rights.admit(user, act, {machine.id});
-  if (!admitted) {
-    const bool is_older =
-        std::ranges::any_of(rules, [&](const Rule& each) { return each.allows(act, machine); });
-    return row(
-        false, {},
-        is_older
-            ? "the machine runs an earlier release, which does not support this rule; upgrade p2p_admin there"
-            : fmt::format("{} has the {} role, and no rule allows {} there", user->subject,
-                          role_name(user->role), act.text()));
-  }
+  if (!admitted)
+    return row(false, {},
+               fmt::format("{} has the {} role, and no rule allows {} there", user->subject,
+                           role_name(user->role), act.text()));
   const Rule& rule = *std::ranges::find(rules, (*admitted)->rules.back(), &Rule::id);
   return row(
       true, rule.id,

@@ -25,7 +25,7 @@
 #include "deploy/routes/deployment_page.hpp"
 #include "deploy/table/deployment_definition.hpp"
 #include "model/definition_digest.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/rights.hpp"
 
 namespace p2p {
@@ -70,7 +70,7 @@ Result<void> check_offered_settings(const DeploymentRequest& request,
 void ask_for_plan(FleetView& fleet, const std::string& service, int repeats, Job done) {
   auto next = [&fleet, service, repeats, done = std::move(done)]() mutable {
     const auto is_looking = [&](const FleetNode& node) {
-      return node.responds() && node.row.level() >= safe_defaults_level && !node.has_files(service);
+      return node.responds() && !is_previous_release(node.row.level()) && !node.has_files(service);
     };
     if (repeats == 0 || std::ranges::none_of(fleet.nodes_for(service), is_looking)) return done();
     ask_for_plan(fleet, service, repeats - 1, std::move(done));
@@ -153,8 +153,6 @@ void DeploymentChanges::plan_and_start(const DeploymentRequest& request, const O
     if (auto readable = table_.snapshot().check_readable(request.service); !readable)
       return (*respond)(fail(readable.error()));
     const FleetNodes nodes = fleet_.nodes(&own);
-    if (auto checked = request.is_canary ? check_canaries_survive(node_, nodes) : Result<void>(); !checked)
-      return (*respond)(fail(checked.error()));
     const Author author{by.subject, rfc3339(node_.clock.wall())};
     Result<DeploymentPage> page = change(
         request.service, nodes, request.is_dry_run, by,
@@ -347,11 +345,7 @@ Result<DeploymentChanges::Remarks> DeploymentChanges::review(const Deployment& p
                                                              const DeploymentRequest& request,
                                                              const FleetNodes& nodes, bool is_dry_run) {
   const DeploymentTable& table = table_.snapshot();
-  if (auto checked = planned.copies ? check_copies_survive(node_, *planned.copies, nodes) : Result<void>();
-      !checked)
-    return fail(checked.error());
-  if (auto checked = check_program(node_, table, planned, nodes); !checked) return fail(checked.error());
-  if (auto checked = check_stateful_survives(node_, planned, nodes); !checked) return fail(checked.error());
+  if (auto checked = check_program(table, planned); !checked) return fail(checked.error());
   const Deployment* const current = table.find(planned.service);
   FleetNodes claimed = nodes;
   reservations_.mark(claimed, node_.clock.now());
@@ -367,7 +361,6 @@ Result<DeploymentChanges::Remarks> DeploymentChanges::review(const Deployment& p
         "fails wherever that version is not installed already; deploy its files again instead",
         short_hash(planned.package)));
   if (auto discarded = discarded_versions_note(current, planned)) notes.push_back(*std::move(discarded));
-  add_format_notes(node_, table, planned, notes);
   if (auto permitted = permit_failover(node_, table, planned, is_dry_run); !permitted)
     return fail(permitted.error());
   add_failover_notes(node_, planned, notes);

@@ -9,7 +9,7 @@
 #include "hosting/accounts/owned_service.hpp"
 #include "hosting/service_loader.hpp"
 #include "hosting/settings/service_toml.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/rights.hpp"
 #include "model/value_text.hpp"
 
@@ -29,7 +29,7 @@ std::vector<std::string> nodes_that_would_share(const OfferedVersion& version, c
   for (const std::string_view key : {"isolation=auto", "isolation=account", "program"})
     if (std::ranges::count(version.settings, key) > 0) return older;
   for (const FleetNode& node : nodes)
-    if (node.is_expected() && node.row.level() < safe_defaults_level) older.push_back(node.id);
+    if (node.is_expected() && is_previous_release(node.row.level())) older.push_back(node.id);
   return older;
 }
 

@@ -4,8 +4,6 @@
 #include <array>
 #include <utility>
 
-#include "model/protocol_level.hpp"
-
 namespace p2p {
 namespace {
 
@@ -68,7 +66,7 @@ void DataLedger::tell_writer() {
   if (news.empty() || (news == told_ && now - told_at_ < until_news_is_repeated)) return;
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const writer = keeper_of_table(node_.leadership, *view);
-  if (writer == nullptr || writer->is_self || writer->level() < data_reports_level) return;
+  if (writer == nullptr || writer->is_self) return;
   Value services = Value::object();
   for (const auto& [service, what] : news)
     services.set(service, data_news_names.at(static_cast<std::size_t>(what)));

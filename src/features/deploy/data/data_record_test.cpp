@@ -31,8 +31,7 @@ class DataRecord : public testing::Test {
   DataRecord() {
     for (const char* id : {"a", "b", "c"})
       fleet_.push_back(
-          {.id = id,
-           .row = {.id = id, .status = "alive", .metadata = {.protocol_level = data_reports_level}}});
+          {.id = id, .row = {.id = id, .status = "alive", .metadata = {.protocol_level = protocol_level}}});
     table_.deployments.push_back(
         {.service = "db", .package = {}, .rollout = {.status = RolloutStatus::done}});
   }
@@ -250,7 +249,6 @@ TEST_F(DataRecord, a_plan_that_adds_an_empty_copy_or_drops_one_with_data_is_a_ri
 }
 
 TEST_F(DataRecord, a_copy_does_not_move_back_to_outdated_files_without_a_restore) {
-  for (FleetNode& each : fleet_) each.row.metadata.protocol_level = stateful_level;
   deploy({"a"});
   tell('a', DataNews::found);
   EXPECT_THAT(plan_move(db(), "a", "b", fleet_).error().message(), HasSubstr("on b is empty"));
@@ -268,7 +266,7 @@ TEST_F(DataRecord, a_first_stateful_deployment_is_a_risk_while_a_machine_cannot_
   DeploymentRequest request{.service = "db", .package = std::string(64, '1')};
   request.select = selector_of_ids({"a"});
   request.is_stateful = true;
-  for (FleetNode& each : fleet_) each.row.metadata.protocol_level = stateful_level;
+  for (FleetNode& each : fleet_) each.found_files["db"] = false;
   const auto has_risk = [&] {
     return empty_copy_risk(db(), plan_deployment(nullptr, request, fleet_, author()).value(), fleet_)
         .has_value();
@@ -276,6 +274,7 @@ TEST_F(DataRecord, a_first_stateful_deployment_is_a_risk_while_a_machine_cannot_
   EXPECT_FALSE(has_risk());
   node('b').is_off = node('b').row.in_inventory = true;
   node('b').row.status = "dead";
+  node('b').found_files.clear();
   EXPECT_TRUE(has_risk());
   request.is_stateful = false;
   EXPECT_FALSE(has_risk());

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/time/calendar_time.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -17,7 +18,7 @@ KnownLosses::KnownLosses(DeployContext& node, const DeploymentStore& table, cons
   if (!text) return;
   std::istringstream lines{std::string(text->reveal())};
   for (std::string folder, time, state; lines >> folder >> time >> state;)
-    if (const std::optional<WallTime> since = parse_wall_time(time))
+    if (const std::optional<WallTime> since = read_rfc3339(time))
       losses_[folder] = {.since = *since, .is_restored = state == "restored", .is_from_file = true};
 }
 

@@ -2,7 +2,6 @@
 
 #include "fleet/availability.hpp"
 #include "fleet/writer_relay.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -62,7 +61,7 @@ std::vector<std::string> ReservationLink::paths() const {
   }
   std::erase_if(ids, [&](const std::string& id) {
     const ClusterMember* const member = view->find(id);
-    return member == nullptr || !member->is_living() || member->level() < readiness_level;
+    return member == nullptr || !member->is_living();
   });
   std::ranges::rotate(ids, std::ranges::find(ids, last_path_));
   return ids;
@@ -70,12 +69,8 @@ std::vector<std::string> ReservationLink::paths() const {
 
 void ReservationLink::send(const ReservationRequest& request, Done done) {
   const std::vector<std::string>& coordinators = node_.leadership.coordinators();
-  const ClusterViewPtr view = node_.peers.members();
-  const ClusterMember* const writer = coordinators.empty() ? nullptr : view->find(coordinators.front());
-  const bool is_older = writer != nullptr && writer->is_living() && writer->level() < readiness_level;
   std::vector<std::string> all = paths();
-  const bool may_elect =
-      coordinators.size() >= 3 && !all.empty() && !is_older && !node_.leadership.store().is_down();
+  const bool may_elect = coordinators.size() >= 3 && !all.empty() && !node_.leadership.store().is_down();
   try_paths(std::move(all), request,
             node_.clock.now() + (may_elect ? time_for_election : std::chrono::seconds()), done);
 }

@@ -211,9 +211,6 @@ std::optional<ServiceLoss> Reservations::last_loss(const ReservationRequest& req
   for (const KnownCopy& copy : service.copies)
     if (is_taken(copy.node)) change.stopped.insert(copy.node);
   std::ranges::copy_if(service.spares, std::inserter(change.stopped, change.stopped.end()), is_taken);
-  // An earlier release moves its copy if it can, but reboots in any case.
-  if (claim.kind == ClaimKind::unasking_reboot && request.accept.covers(Risk::Kind::outage, service.service))
-    change.drained.insert(change.stopped.extract(claim.node));
   for (ServiceLoss& loss : losses_of({{service}}, change))
     if (stops_writer || std::ranges::any_of(loss.nodes, std::bind_front(&takes_down, std::cref(claim))))
       return std::move(loss);
@@ -292,7 +289,7 @@ Clearance Reservations::prospect(const ServiceCopies& service, const MachineClai
     if (copy.state == KnownCopy::State::unheard) return {Verdict::pending, none.obstacle};
     if (copy.state == KnownCopy::State::starting) return {Verdict::wait, none.obstacle};
   }
-  if (claim.kind == ClaimKind::drain || claim.kind == ClaimKind::unasking_reboot)
+  if (claim.kind == ClaimKind::drain)
     for (const std::string& spare : service.absent_spares)
       if (const auto work = awaited_work(spare, own)) return *work;
   return none;
@@ -301,7 +298,7 @@ Clearance Reservations::prospect(const ServiceCopies& service, const MachineClai
 /// Holds back `clearance` if the claim would take the last ready copy of a service, or a node that such a copy must move to.
 void Reservations::judge(const ReservationRequest& request, const MachineClaim& claim, Availability& copies,
                          Clearance& clearance) const {
-  const bool reboots = claim.kind == ClaimKind::reboot || claim.kind == ClaimKind::unasking_reboot;
+  const bool reboots = claim.kind == ClaimKind::reboot;
   const bool ends_node = reboots || (claim.kind == ClaimKind::restart && !request.is_change);
   for (ServiceCopies& service : copies.services) {
     const auto protect = [&](Verdict verdict, const std::string& obstacle) {

@@ -268,7 +268,7 @@ TEST(CopyPlacer, a_writer_that_reaches_none_of_several_nodes_moves_nothing_and_c
     fleet.push_back({.id = id,
                      .row = {.id = id,
                              .status = id == "ctl" ? "alive" : "dead",
-                             .metadata = {.protocol_level = readiness_level}}});
+                             .metadata = {.protocol_level = protocol_level}}});
   const DeploymentTable table{
       .deployments = {{Deployment{
           .service = "shop", .package = "1", .select = selector_of_ids({"a"}), .copies = Copies{1}}}}};

@@ -6,10 +6,10 @@
 namespace p2p {
 namespace {
 
-/// Gossip tells it later than the node's report does, but earlier releases have no such report.
+/// Gossip tells it later than the node's report does.
 bool refuses_calls(const FleetNode& node) {
   return node.drain == DrainStage::idle ||
-         (node.row.state == "draining" && (node.drain == DrainStage::leaving || !knows_copies(node)));
+         (node.row.state == "draining" && node.drain == DrainStage::leaving);
 }
 
 KnownCopy known_copy(const Deployment& deployment, const FleetNode& node, Instant fresh_from) {
@@ -31,7 +31,7 @@ KnownCopy known_copy(const Deployment& deployment, const FleetNode& node, Instan
     return {node.id, is_on_its_way(report->readiness()) ? starting : unready, report->unready_reason(),
             is_drained};
   if (!is_drained && node.row.state == "draining") return {node.id, unheard, "its node is being resumed"};
-  return {node.id, ready, {}, is_drained, !report->stated_readiness};
+  return {node.id, ready, {}, is_drained};
 }
 
 /// A copy with a broken method or a crashed task cannot stand in for one that works. If all copies have such a fault, they
@@ -113,12 +113,11 @@ Availability survey_copies(const DeploymentTable& table, const FleetNodes& fleet
         if (const ServiceReport* const report = node.report(deployment.service);
             report != nullptr && !report->name.empty())
           service.names.insert(report->name);
-      } else if (service.can_move && !is_unlisted && can_run(node, deployment) &&
-                 deployment.candidates().matches(node.row) && may_place(deployment, node.id)) {
+      } else if (service.can_move && !is_unlisted && deployment.candidates().matches(node.row) &&
+                 may_place(deployment, node.id)) {
         if (can_take_copy(node))
           service.spares.push_back(node.id);
-        else if (knows_copies(node) &&
-                 (node.drain != DrainStage::leaving || refuses_calls(node) || !node.responds()))
+        else if (node.drain != DrainStage::leaving || refuses_calls(node) || !node.responds())
           service.absent_spares.push_back(node.id);
       }
     }

@@ -102,9 +102,8 @@ std::optional<Deployment> add_stateful_copies(Deployment deployment, FleetNodes&
   const bool may_add = !awaits_data_holders(deployment, fleet);
   for (const FleetNode& node : fleet)
     if (may_add && std::ranges::count(holders, node.id) == 0 && can_take_copy(node) &&
-        can_run(node, deployment) && !(must_be_direct && node.row.dials_out) &&
-        deployment.candidates().matches(node.row) && !deployment.was_moved_from(node.id) &&
-        is_allowed(node.id))
+        !(must_be_direct && node.row.dials_out) && deployment.candidates().matches(node.row) &&
+        !deployment.was_moved_from(node.id) && is_allowed(node.id))
       sites.push_back(CopySite::of(node, deployment.service, CopySite::State::free));
   std::vector<std::string> placed;
   if (deployment.has_number())
@@ -195,8 +194,7 @@ bool CopyWatch::note_report(const Deployment& deployment, const FleetNode& node,
 std::optional<CopySite::State> CopyWatch::judge_withdrawn(const Deployment& deployment, const FleetNode& node,
                                                           const Held& held) const {
   const Copies& copies = *deployment.copies;
-  if (!copies.among.matches(node.row) || !knows_copies(node)) return State::deselected;
-  if (copies.failover && !can_run(node, deployment)) return State::deselected;
+  if (!copies.among.matches(node.row)) return State::deselected;
   if (held.readiness == Readiness::disabled) return held.is_untried ? State::failed : State::unready;
   if (node.drain != DrainStage::none) return node.drain == DrainStage::idle ? State::idle : State::leaving;
   if (is_being_stopped(deployment, node.id))
@@ -364,7 +362,7 @@ void CopyWatch::add_vacant_sites(const Deployment& deployment, const FleetNodes&
   if (move_) avoided_from = std::max(avoided_from, move_->since);
   const bool must_be_direct = deployment.has_number() && needs_direct_nodes(deployment, fleet);
   for (const FleetNode& node : fleet) {
-    if (!can_run(node, deployment) || (must_be_direct && node.row.dials_out)) continue;
+    if (must_be_direct && node.row.dials_out) continue;
     const bool is_able = copies.count == 0 ? !node.is_off : can_take_copy(node);
     if (!is_able || held_.contains(node.id) || !copies.among.matches(node.row) || !is_allowed(node.id))
       continue;

@@ -252,17 +252,16 @@ TEST_F(KeptCopies, a_replacement_does_not_get_a_version_that_has_failed) {
   EXPECT_EQ(after(30), "-11-");
 }
 
-TEST_F(KeptCopies, a_shortfall_is_shown_and_only_allowed_nodes_of_this_release_fill_it) {
-  node('b').row.metadata.protocol_level = 8;
+TEST_F(KeptCopies, a_shortfall_is_shown_and_only_allowed_nodes_fill_it) {
+  power('b', false);
   power('c', false);
   start(3);
-  EXPECT_EQ(shortfall_of(web(), fleet_),
-            "2 of 3 copies running; too few matching machines are available; p2p_admin is too old on b");
+  EXPECT_EQ(shortfall_of(web(), fleet_), "2 of 3 copies running; too few matching machines are available");
   forbidden_ = "c";
   power('c', true);
-  EXPECT_EQ(after(5), "1--1");
+  EXPECT_EQ(after(5), "1x-1");
   forbidden_.clear();
-  EXPECT_EQ(after(5), "1-11");
+  EXPECT_EQ(after(5), "1x11");
   EXPECT_EQ(shortfall_of(web(), fleet_), "");
 }
 
@@ -325,7 +324,6 @@ TEST_F(KeptCopies, an_exclusive_copy_returns_if_no_successor_works_and_the_next_
 TEST_F(KeptCopies, an_exclusive_program_that_is_still_starting_stays_placed_until_it_has_stopped) {
   start(1, "exclusive=true");
   web().programs[std::string(64, '1')] = {};
-  for (FleetNode& each : fleet_) each.row.metadata.protocol_level = programs_level;
   slow_ = "a";
   node('a').drain = DrainStage::leaving;
   EXPECT_EQ(after(10), "1---");
@@ -466,10 +464,12 @@ TEST_F(KeptCopies, a_restored_table_gives_higher_epochs_than_the_lost_one) {
 class ShortFailover : public KeptCopies {
  protected:
   ShortFailover() {
-    for (const char id : {'b', 'c'}) node(id).row.metadata.protocol_level = 14;
+    for (const char id : {'a', 'd'}) node(id).row.labels.clear();
   }
   bool deploy_exclusive(char version, Value body = Value::object()) {
-    body.set("copies", 1).set("settings", Array{Value("exclusive=true")});
+    body.set("copies", 1)
+        .set("settings", Array{Value("exclusive=true")})
+        .set("select", Value{{"labels", Value::array({"env=prod"})}});
     const bool is_accepted = deploy(version, std::move(body));
     if (is_accepted) after(10);
     return is_accepted;
@@ -483,14 +483,11 @@ TEST_F(ShortFailover, it_requires_an_exclusive_service_and_10_to_40_seconds) {
   EXPECT_FALSE(serialise_table(table_).contains("failover"));
 }
 
-TEST_F(ShortFailover, expiry_replaces_the_copy_and_older_nodes_get_none) {
+TEST_F(ShortFailover, expiry_replaces_the_copy) {
   ASSERT_TRUE(deploy_exclusive('1', {{"failover_ms", 10'000}}));
   power('b', false);
   EXPECT_EQ(after(7), "-x--");
   EXPECT_EQ(after(2), "-x1-");
-  power('b', true);
-  node('c').row.metadata.protocol_level = 13;
-  EXPECT_EQ(after(10), "-1--");
 }
 
 TEST_F(ShortFailover, a_given_time_for_replacement_stays) {

@@ -3,8 +3,6 @@
 #include <set>
 #include <tuple>
 
-#include "model/protocol_level.hpp"
-
 namespace p2p {
 namespace {
 
@@ -62,21 +60,8 @@ class CopySlots {
 
 }  // namespace
 
-bool knows_copies(const FleetNode& node) { return node.row.level() >= placement_level; }
-
 bool can_take_copy(const FleetNode& node) {
-  return node.drain == DrainStage::none && node.responds() && node.row.state != "draining" &&
-         knows_copies(node);
-}
-
-bool can_run(const FleetNode& node, const Deployment& deployment) {
-  const auto has_release = [](const ProgramFacts* program) { return !program->release.empty(); };
-  if (node.row.level() < release_command_level &&
-      std::ranges::any_of(deployment.live_programs(), has_release))
-    return false;
-  if (node.row.level() < stateful_level && deployment.is_stateful()) return false;
-  if (deployment.has_short_failover()) return node.row.level() >= databases_level;
-  return knows_copies(node) && (node.row.level() >= programs_level || deployment.live_programs().empty());
+  return node.drain == DrainStage::none && node.responds() && node.row.state != "draining";
 }
 
 CopySite CopySite::of(const FleetNode& node, const std::string& service, State state) {

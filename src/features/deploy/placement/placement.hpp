@@ -56,11 +56,7 @@ struct PlacedCopies {
 /// no replacement stays too, unless it is deselected.
 [[nodiscard]] PlacedCopies place_copies(const Copies& copies, std::vector<CopySite> sites);
 
-/// Whether the node's release knows copies.
-[[nodiscard]] bool knows_copies(const FleetNode& node);
-/// Whether it also is alive, responds and is not drained.
+/// Whether the node is alive, responds and is not drained.
 [[nodiscard]] bool can_take_copy(const FleetNode& node);
-/// Whether the node's release knows copies, and also programs, `stateful` and --failover if the deployment uses them.
-[[nodiscard]] bool can_run(const FleetNode& node, const Deployment& deployment);
 
 }  // namespace p2p

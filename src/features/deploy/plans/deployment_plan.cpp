@@ -22,7 +22,6 @@
 #include "deploy/table/deployment_definition.hpp"
 #include "fleet/broadcast.hpp"
 #include "hosting/settings/service_toml.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -127,10 +126,7 @@ Result<void> check_by_hand(const DeploymentRequest& request, const NodesInPlan& 
 Result<void> check_settings(const DeploymentRequest& request, const NodesInPlan& chosen,
                             const FleetNodes& fleet) {
   if (request.settings.empty()) return {};
-  NodeRows coordinators, rows;
-  for (const FleetNode& node : fleet)
-    if (node.row.is_coordinator() && !node.is_off) coordinators.push_back(node.row);
-  if (auto checked = check_package_fits(request.settings, coordinators); !checked) return checked;
+  NodeRows rows;
   for (const FleetNode* node : with_neighbours(chosen, fleet)) rows.push_back(node->row);
   return check_settings_known(request.settings, rows);
 }
@@ -155,20 +151,14 @@ void remember_file(const DeploymentRequest& request, Deployment& next) {
     next.files.erase(request.package);
 }
 
-Result<void> check_canary(const Deployment& current, const NodesInPlan& chosen) {
+Result<void> check_canary(const Deployment& current) {
   if (current.rollout.status == RolloutStatus::failed && !current.rollout.is_canary)
     return fail(
         Error(Errc::conflict, "canary: the last rollout of " + current.service + " stopped halfway")
             .with("hint",
                   "deploy the service without --canary, or undo that rollout: p2p_admin deploy rollback " +
                       current.service));
-  const auto older = ids_of(chosen, [](const FleetNode& node) { return node.row.level() < canary_level; });
-  if (older.empty()) return {};
-  return fail(
-      Error(Errc::conflict,
-            fmt::format("canary: p2p_admin on {} is too old for canary deployments; nothing was changed",
-                        fmt::join(older, ", ")))
-          .with("hint", "upgrade p2p_admin on those nodes, or select other nodes"));
+  return {};
 }
 
 /// The canaries that run now: a rollout that stopped has not brought its own to all of its nodes.
@@ -289,7 +279,7 @@ Result<Deployment> plan_deployment(const Deployment* current, const DeploymentRe
   if (auto checked = check_settings(request, *chosen, fleet); !checked) return fail(checked.error());
   if (auto checked = check_by_hand(request, *chosen); !checked) return fail(checked.error());
   if (is_canary) {
-    if (auto checked = check_canary(*current, *chosen); !checked) return fail(checked.error());
+    if (auto checked = check_canary(*current); !checked) return fail(checked.error());
     next.package = current->package;
     next.select = current->select;
     next.by_labels = current->by_labels;

@@ -13,6 +13,7 @@
 #include "deploy/rollouts/rollout.hpp"
 #include "deploy/rollouts/trial_watch.hpp"
 #include "deploy/routes/deployment_page.hpp"
+#include "model/previous_release.hpp"
 #include "model/protocol_level.hpp"
 
 namespace p2p {
@@ -184,16 +185,16 @@ TEST(DeploymentPlan, skips_disabled_copies_if_another_one_can_try_the_version) {
 
 TEST(DeploymentPlan, nodes_that_would_refuse_the_settings_are_named) {
   PlannedCluster cluster("abc");
-  cluster.fleet[0].row.metadata.protocol_level = 9;
-  cluster.fleet[1].row.metadata.protocol_level = 8;
+  cluster.fleet[0].row.metadata.protocol_level = protocol_level;
+  cluster.fleet[1].row.metadata.protocol_level = previous_release_level;
   PlannedCluster::set_off(cluster.fleet[2], true);
-  const Value health{{"settings", Value::array({"health"})}};
-  EXPECT_EQ(cluster.run(cluster.plan('1', "", health)),
-            "service.toml: p2p_admin on b, c is too old for 'health'; nothing was changed");
+  const Value threads{{"settings", Value::array({"limits.threads"})}};
+  EXPECT_EQ(cluster.run(cluster.plan('1', "", threads)),
+            "service.toml: p2p_admin on b, c is too old for 'limits.threads'; nothing was changed");
   EXPECT_TRUE(cluster.plan('1', "", Value{{"settings", Value::array({"config"})}}));
-  EXPECT_TRUE(cluster.plan('1', "a", health));
+  EXPECT_TRUE(cluster.plan('1', "a", threads));
   cluster.fleet[0].folder = cluster.fleet[1].folder = "shared";
-  EXPECT_FALSE(cluster.plan('1', "a", health));
+  EXPECT_FALSE(cluster.plan('1', "a", threads));
 }
 
 TEST(DeploymentPlan, the_same_nodes_are_kept_even_if_one_of_them_was_removed) {
@@ -373,14 +374,6 @@ TEST(DeploymentPlan, a_canary_leaves_the_others_alone_and_is_not_a_version_to_re
   EXPECT_EQ(cluster.run(cluster.rollback()), "11-");
 }
 
-TEST(DeploymentPlan, a_canary_is_refused_for_a_node_that_would_misread_it) {
-  PlannedCluster cluster("ab");
-  cluster.fleet[1].row.metadata = {};
-  EXPECT_EQ(cluster.run(cluster.plan('1', "")), "11");
-  EXPECT_THAT(cluster.run(cluster.canary('2', "b")), testing::HasSubstr("on b is too old"));
-  EXPECT_EQ(cluster.run(cluster.canary('2', "a")), "21");
-}
-
 TEST(DeploymentPlan, machines_that_are_off_are_pending_and_count_neither_for_batches_nor_for_failures) {
   PlannedCluster cluster("abcde");
   for (const std::size_t off : {0U, 1U, 4U}) PlannedCluster::set_off(cluster.fleet[off], true);
@@ -430,14 +423,12 @@ TEST(DeploymentPlan, a_live_node_does_not_lose_the_service_to_machines_that_are_
   EXPECT_EQ(cluster.current->rollout.status, RolloutStatus::rolled_back);
 }
 
-TEST(DeploymentPlan, a_canary_needs_a_live_node_and_no_older_one_even_if_that_is_off) {
+TEST(DeploymentPlan, a_canary_needs_a_live_node) {
   PlannedCluster cluster("ab");
   EXPECT_EQ(cluster.run(cluster.plan('1', "")), "11");
   PlannedCluster::set_off(cluster.fleet[1], true);
   EXPECT_THAT(cluster.run(cluster.canary('2', "b")), testing::HasSubstr("nothing would be tested"));
   EXPECT_EQ(cluster.run(cluster.canary('2', "ab")), "21");
-  cluster.fleet[1].row.metadata.protocol_level = 1;
-  EXPECT_THAT(cluster.run(cluster.canary('3', "ab")), testing::HasSubstr("on b is too old"));
 }
 
 TEST(DeploymentPlan, a_version_that_ran_nowhere_removes_nothing_and_is_not_one_to_return_to) {

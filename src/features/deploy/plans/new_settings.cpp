@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -11,7 +12,7 @@
 #include "deploy/maintenance/restart_turns.hpp"
 #include "hosting/settings/service_toml.hpp"
 #include "hosting/settings/vars_toml.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {
@@ -20,28 +21,11 @@ namespace {
 /// This is no key. A node of an earlier release would pass such a variable as text.
 constexpr std::string_view implied_var_type_setting = "vars with the type of their config";
 
-/// With the protocol level from which nodes know them. KEY=VALUE is a new value of an older key, and * is any key.
-constexpr std::pair<std::string_view, int> new_setting_keys[] = {
-    {"interchangeable", health_level},
-    {"health", health_level},
-    {"vars", vars_level},
-    {"events", placement_level},
-    {"exclusive", placement_level},
-    {"health.warm_up", readiness_level},
-    {"limits.tasks", accounts_level},
-    {"isolation=account", accounts_level},
-    {"isolation=auto", accounts_level},
-    {"program", programs_level},
-    {"program.release", release_command_level},
-    {"nodejs", nodejs_level},
-    {"vars.*.type", var_types_level},
-    {"promote_late_calls", late_calls_level},
-    {"restart.if_unhealthy_for", unhealthy_restarts_level},
-    {"stateful", stateful_level},
-    {"limits.threads", safe_defaults_level},
-    {"limits.stream_threads", safe_defaults_level},
-    {implied_var_type_setting, safe_defaults_level},
-    {"start=debug", late_calls_level}};
+/// The previous release refuses these keys.
+constexpr std::string_view new_setting_keys[] = {"limits.threads", "limits.stream_threads",
+                                                 implied_var_type_setting};
+/// Plans and the checks of owners depend on these. KEY=VALUE is one value of a key.
+constexpr std::string_view planned_setting_keys[] = {"isolation=account", "isolation=auto", "program"};
 
 bool has_setting(const TomlNode& table, std::string_view key) {
   if (const std::size_t equals = key.find('='); equals != std::string_view::npos) {
@@ -49,11 +33,8 @@ bool has_setting(const TomlNode& table, std::string_view key) {
     return given != nullptr && given->value == Value(key.substr(equals + 1));
   }
   const std::size_t dot = key.find('.');
-  const std::string_view first = key.substr(0, dot);
-  return std::ranges::any_of(table.members, [&](const TomlNode& member) {
-    return (first == "*" || member.key == first) &&
-           (dot == std::string_view::npos || has_setting(member, key.substr(dot + 1)));
-  });
+  const TomlNode* const member = table.find(key.substr(0, dot));
+  return member != nullptr && (dot == std::string_view::npos || has_setting(*member, key.substr(dot + 1)));
 }
 
 }  // namespace
@@ -82,8 +63,9 @@ Result<void> check_service_toml_size(const ArchiveFile& archive) {
 std::vector<std::string> new_settings_of(std::string_view service_toml) {
   std::vector<std::string> used;
   const Result<TomlNode> settings = read_toml(service_toml);
-  for (const auto& [key, level] : new_setting_keys)
-    if (settings && has_setting(*settings, key)) used.emplace_back(key);
+  for (const auto& keys : {std::span<const std::string_view>(new_setting_keys), {planned_setting_keys}})
+    for (const std::string_view key : keys)
+      if (settings && has_setting(*settings, key)) used.emplace_back(key);
   for (const std::string_view setting : {exclusive_setting, stateful_setting})
     if (const TomlNode* const flag =
             settings ? settings->find(setting.substr(0, setting.find('='))) : nullptr;
@@ -117,40 +99,17 @@ std::vector<std::string> variables_of(std::string_view service_toml) {
   return {names.begin(), names.end()};
 }
 
-std::vector<std::string> later_settings(const std::vector<std::string>& keys) {
-  std::vector<std::string> later;
-  for (const auto& [key, level] : new_setting_keys)
-    if (level > settings_check_level && std::ranges::count(keys, key) > 0) later.emplace_back(key);
-  if (std::ranges::count(keys, large_package_setting) > 0) later.emplace_back(large_package_setting);
-  return later;
-}
-
-Result<void> check_package_fits(const std::vector<std::string>& keys, const NodeRows& rows) {
-  std::vector<std::string_view> older;
-  for (const NodeRow& row : rows)
-    if (row.level() < programs_level) older.emplace_back(row.id);
-  if (older.empty() || std::ranges::count(keys, large_package_setting) == 0) return {};
-  return fail(
-      Error(
-          Errc::conflict,
-          fmt::format(
-              "package: p2p_admin on {} is too old for more than 64 MiB or 10000 files; nothing was changed",
-              fmt::join(older, ", ")))
-          .with("hint", "upgrade p2p_admin on those nodes, or list unneeded files in .deployignore"));
+bool has_new_settings(const std::vector<std::string>& keys) {
+  return std::ranges::find_first_of(keys, new_setting_keys) != keys.end();
 }
 
 Result<void> check_settings_known(const std::vector<std::string>& keys, const NodeRows& rows) {
   std::vector<std::string_view> used, older;
-  int needed = 0;
-  for (const auto& [key, level] : new_setting_keys) {
-    if (std::ranges::count(keys, key) == 0) continue;
-    if (std::ranges::all_of(rows, [&](const NodeRow& row) { return row.level() >= level; })) continue;
-    used.push_back(key);
-    needed = std::max(needed, level);
-  }
+  for (const std::string_view key : new_setting_keys)
+    if (std::ranges::count(keys, key) > 0) used.push_back(key);
   for (const NodeRow& row : rows)
-    if (row.level() < needed) older.emplace_back(row.id);
-  if (used.empty() || older.empty()) return check_package_fits(keys, rows);
+    if (is_previous_release(row.level())) older.emplace_back(row.id);
+  if (used.empty() || older.empty()) return {};
   return fail(
       Error(Errc::conflict,
             fmt::format("service.toml: p2p_admin on {} is too old for '{}'; nothing was changed",

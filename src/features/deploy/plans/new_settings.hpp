@@ -1,5 +1,5 @@
-// The keys of service.toml that earlier releases refuse. A deployment checks them before its rollout starts, which would
-// otherwise fail at the first such node.
+// The keys of service.toml on which plans depend, and those that the previous release refuses. A deployment checks the latter
+// before its rollout starts, which would otherwise fail at the first such node.
 //
 // Pure. Threads: any.
 #pragma once
@@ -20,9 +20,8 @@ inline constexpr std::string_view exclusive_setting = "exclusive=true";
 inline constexpr std::string_view stateful_setting = "stateful=true";
 /// Also listed for the relay of release 1.5.0.
 inline constexpr std::string_view stateless_setting = "stateful=false";
-/// Every release knows it. It is listed because plans depend on it.
 inline constexpr std::string_view stop_first_setting = "reload=stop-first";
-/// This is not a key of service.toml. It is listed if the package exceeds the limits of earlier releases.
+/// This is not a key of service.toml. It is listed if the package takes long to check and to copy.
 inline constexpr std::string_view large_package_setting = "large_package";
 
 /// Empty if the package has none that can be read.
@@ -40,11 +39,8 @@ inline constexpr std::string_view large_package_setting = "large_package";
 /// The variables that the service reads, sorted.
 [[nodiscard]] std::vector<std::string> variables_of(std::string_view service_toml);
 
-/// Those that came after `settings_check_level`. A coordinator that is too old for one ignores it, so the client checks them too.
-[[nodiscard]] std::vector<std::string> later_settings(const std::vector<std::string>& keys);
-
-/// conflict if `keys` say that the package is large, and some of these nodes cannot store it.
-[[nodiscard]] Result<void> check_package_fits(const std::vector<std::string>& keys, const NodeRows& rows);
+/// Whether the previous release refuses one of them. As the writer it ignores them, so the client checks them too.
+[[nodiscard]] bool has_new_settings(const std::vector<std::string>& keys);
 
 /// conflict, naming the nodes that would refuse one of these keys.
 [[nodiscard]] Result<void> check_settings_known(const std::vector<std::string>& keys, const NodeRows& rows);

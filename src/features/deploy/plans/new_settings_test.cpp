@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "deploy/deploy_kit_test.hpp"
+#include "model/previous_release.hpp"
 
 namespace p2p {
 namespace {
@@ -16,59 +17,39 @@ TEST(NewSettings, keys_count_only_in_their_place_however_they_are_written) {
     put(temp / "service.toml", text);
     return new_settings_in(packed(temp.path()).archive);
   };
-  EXPECT_THAT(found_in("interchangeable = false\n[health]"),
-              testing::ElementsAre("interchangeable", "health"));
-  EXPECT_THAT(found_in("health.timeout = '1s'"), testing::ElementsAre("health"));
-  EXPECT_TRUE(found_in("# [health]\n[config]\ninterchangeable = true").empty());
-  EXPECT_THAT(found_in("[health]\nwarm_up = '5m'"), testing::ElementsAre("health", "health.warm_up"));
-  EXPECT_THAT(found_in("restart.if_unhealthy_for = '5m'"), testing::ElementsAre("restart.if_unhealthy_for"));
-  EXPECT_THAT(found_in("isolation = 'auto'\nlimits.tasks = 9"),
-              testing::ElementsAre("limits.tasks", "isolation=auto"));
+  for (const char* text : {"limits.threads = 2", "[limits]\nthreads = 2", "limits = { threads = 2 }"})
+    EXPECT_THAT(found_in(text), testing::ElementsAre("limits.threads")) << text;
+  EXPECT_TRUE(found_in("# limits.threads = 2\n[config]\nlimits.threads = 2").empty());
   EXPECT_THAT(found_in("isolation = 'account'"), testing::ElementsAre("isolation=account"));
   EXPECT_TRUE(found_in("isolation = 'process'\nlimits.processes = 9").empty());
-  EXPECT_TRUE(found_in("[health").empty());
+  EXPECT_TRUE(found_in("[limits").empty());
   EXPECT_THAT(found_in("reload = 'stop-first'"), testing::ElementsAre(stop_first_setting));
-  EXPECT_THAT(found_in("vars.type = 'TYPE'"), testing::ElementsAre("vars"));
-  EXPECT_THAT(found_in("vars.a = { name = 'A', type = 'string' }"),
-              testing::ElementsAre("vars", "vars.*.type"));
 }
 
 TEST(NewSettings, the_error_names_only_the_nodes_and_keys_concerned) {
-  const NodeRows rows{{.id = "a", .metadata = {.protocol_level = 10}},
-                      {.id = "b", .metadata = {.protocol_level = 11}}};
-  EXPECT_EQ(check_settings_known({"health", "health.warm_up"}, rows).error().message(),
-            "service.toml: p2p_admin on a is too old for 'health.warm_up'; nothing was changed");
+  const NodeRows rows{{.id = "a", .metadata = {.protocol_level = previous_release_level}},
+                      {.id = "b", .metadata = {.protocol_level = protocol_level}}};
+  EXPECT_EQ(check_settings_known({"program", "limits.threads"}, rows).error().message(),
+            "service.toml: p2p_admin on a is too old for 'limits.threads'; nothing was changed");
 }
 
-TEST(NewSettings, a_large_package_is_refused_for_older_nodes) {
+TEST(NewSettings, a_large_package_is_listed) {
   const TempFolder temp;
   put(temp / "main.py", "");
   for (std::size_t i = 1; i < small_package_files; ++i)
     fs::create_hard_link(temp / "main.py", temp / std::to_string(i));
   EXPECT_TRUE(new_settings_in(packed(temp.path()).archive).empty());
   put(temp / "one_more", "");
-  const NodeRows rows{{.id = "a", .metadata = {.protocol_level = 12}},
-                      {.id = "b", .metadata = {.protocol_level = 13}}};
-  EXPECT_THAT(message_of(check_settings_known(new_settings_in(packed(temp.path()).archive), rows)),
-              testing::HasSubstr("on a is too old for more than 64 MiB or 10000 files"));
-}
-
-TEST(NewSettings, a_service_for_the_nodejs_sdk_needs_nodes_that_have_it) {
-  const TempFolder temp;
-  put(temp / "service.toml", "nodejs = 'node'");
-  const NodeRows rows{{.id = "a", .metadata = {.protocol_level = 14}},
-                      {.id = "b", .metadata = {.protocol_level = 15}}};
-  EXPECT_THAT(message_of(check_settings_known(new_settings_in(packed(temp.path()).archive), rows)),
-              testing::HasSubstr("on a is too old for 'nodejs'"));
+  EXPECT_THAT(new_settings_in(packed(temp.path()).archive), testing::ElementsAre(large_package_setting));
 }
 
 TEST(NewSettings, are_read_through_symbolic_links) {
   const TempFolder temp;
-  put(temp / "prod/service.toml", "[health]");
+  put(temp / "prod/service.toml", "limits.threads = 2");
   EXPECT_TRUE(new_settings_in(packed(temp.path()).archive).empty());
   fs::create_symlink("prod", temp / "current");
   fs::create_symlink("./current/service.toml", temp / "service.toml");
-  EXPECT_THAT(new_settings_in(packed(temp.path()).archive), testing::ElementsAre("health"));
+  EXPECT_THAT(new_settings_in(packed(temp.path()).archive), testing::ElementsAre("limits.threads"));
 }
 
 }  // namespace

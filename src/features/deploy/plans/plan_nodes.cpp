@@ -30,7 +30,7 @@ Result<NodesInPlan> choose_holders(const Deployment& current, Deployment& next, 
   for (const CopySite& site : sites) ids.push_back(site.id);
   const std::vector<std::string> staying = ids;
   for (const FleetNode& node : fleet) {
-    if (!node.is_expected() || !can_run(node, next) || !next.candidates().matches(node.row)) continue;
+    if (!node.is_expected() || !next.candidates().matches(node.row)) continue;
     if (std::ranges::count(staying, node.id) > 0 || is_outdated_on(current, node.id)) continue;
     if (must_be_direct && node.row.dials_out) continue;
     ids.push_back(node.id);

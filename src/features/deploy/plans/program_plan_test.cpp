@@ -20,7 +20,7 @@ class DeployedPrograms : public testing::Test {
   DeployedPrograms() {
     for (const char* id : {"a", "b", "c"})
       fleet_.push_back(
-          {.id = id, .row = {.id = id, .status = "alive", .metadata = {.protocol_level = programs_level}}});
+          {.id = id, .row = {.id = id, .status = "alive", .metadata = {.protocol_level = protocol_level}}});
     table_.deployments.push_back(
         {.service = "web", .package = {}, .rollout = {.status = RolloutStatus::done}});
   }
@@ -147,13 +147,13 @@ TEST_F(DeployedPrograms, a_relay_port_is_free_only_when_no_version_with_it_may_b
   EXPECT_FALSE(check_relay_is_free(plan_rollback(web(), fleet_, {}).value(), table_));
 }
 
-TEST_F(DeployedPrograms, older_nodes_and_those_that_dial_out_neither_get_nor_replace_a_copy) {
+TEST_F(DeployedPrograms, nodes_that_dial_out_neither_get_nor_replace_a_copy) {
   fleet_[0].row.dials_out = true;
-  fleet_[1].row.metadata.protocol_level = programs_level - 1;
-  EXPECT_EQ(run(plan('1', "port = 'auto'", 1)), "--1");
+  fleet_.erase(fleet_.begin() + 1);
+  EXPECT_EQ(run(plan('1', "port = 'auto'", 1)), "-1");
   EXPECT_THAT(program_warnings(web(), fleet_), testing::Contains(testing::HasSubstr("dial out (a)")));
   EXPECT_TRUE(losses_of(survey(), {.drained = {"c"}}).at(0).is_outage());
-  EXPECT_EQ(run(plan('1', "port = 'auto'", 0)), "1-1 1-1");
+  EXPECT_EQ(run(plan('1', "port = 'auto'", 0)), "11 11");
   EXPECT_TRUE(losses_of(survey(), {.drained = {"c"}}).at(0).is_outage());
 }
 

@@ -7,7 +7,7 @@
 
 #include "deploy/data/data_record.hpp"
 #include "deploy/plans/inherited_copies.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -127,8 +127,8 @@ std::vector<std::string> unasked_nodes(const Deployment& current, const Deployme
   const std::vector<std::string> selected = selected_ids(next, fleet);
   for (const FleetNode& node : fleet) {
     // Earlier releases do not look, and a roaming machine is expected to be away.
-    const bool owes_answer = node.responds() ? node.row.level() >= safe_defaults_level
-                                             : node.is_expected() && !node.row.is_roaming;
+    const bool owes_answer =
+        node.responds() ? !is_previous_release(node.row.level()) : node.is_expected() && !node.row.is_roaming;
     if (owes_answer && !node.has_files(next.service) && !lists_id(current.data_given_up_on, node.id) &&
         selected != std::vector{node.id})
       ids.push_back(node.id);
@@ -258,8 +258,6 @@ Result<void> check_destination(const Deployment& current, const std::string& fro
     return fail(Errc::conflict, fmt::format("{}: {}; nothing was changed", current.service, why));
   };
   if (!node->responds()) return refuse(to + " is off, or does not respond");
-  if (node->row.level() < stateful_level) return refuse("p2p_admin on " + to + " is too old for 'stateful'");
-  if (!can_run(*node, current)) return refuse("p2p_admin on " + to + " is too old for this service");
   if (!can_take_copy(*node))
     return refuse(fmt::format("{0} is drained, so it would not serve; first run `p2p_admin resume {0}`", to));
   if (!node->problem.empty()) return refuse(to + " cannot store deployments: " + node->problem);

@@ -10,7 +10,7 @@
 #include "deploy/plans/deployment_risks.hpp"
 #include "deploy/plans/rollback_plan.hpp"
 #include "deploy/rollouts/rollout.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 
 namespace p2p {
 namespace {
@@ -26,7 +26,7 @@ class StatefulPlans : public testing::Test {
       fleet_.push_back({.id = id,
                         .row = {.id = id,
                                 .status = "alive",
-                                .metadata = {.protocol_level = stateful_level},
+                                .metadata = {.protocol_level = previous_release_level},
                                 .labels = {{"env", "prod"}}}});
     for (FleetNode& each : fleet_) each.row.in_inventory = true;
   }
@@ -210,9 +210,6 @@ TEST_F(StatefulPlans, a_move_needs_one_source_and_a_machine_that_can_take_the_co
   EXPECT_THAT(message_of(plan_move(*db_, "", "c", fleet_)), HasSubstr("name the one to move"));
   EXPECT_THAT(message_of(plan_move(*db_, "a", "b", fleet_)), HasSubstr("already holds a copy"));
   EXPECT_THAT(message_of(plan_move(*db_, "a", "z", fleet_)), HasSubstr("no node z"));
-  fleet_[2].row.metadata.protocol_level = stateful_level - 1;
-  EXPECT_THAT(message_of(plan_move(*db_, "a", "c", fleet_)), HasSubstr("too old"));
-  fleet_[2].row.metadata.protocol_level = stateful_level;
   switch_off(1);
   EXPECT_EQ(store(plan_move(*db_, "", "c", fleet_)), "ac");
   EXPECT_THAT(message_of(plan_move(*db_, "a", "b", fleet_)), HasSubstr("b is off"));
@@ -297,15 +294,6 @@ TEST_F(StatefulPlans, the_last_move_survives_a_merge_whichever_row_wins) {
   EXPECT_EQ(merge(moved, returned), "a");
   EXPECT_EQ(merge(returned, moved), "a");
   EXPECT_THAT(db_->moved_from, testing::ElementsAre("b"));
-}
-
-TEST_F(StatefulPlans, a_holder_with_an_earlier_release_is_refused_and_not_replaced) {
-  ASSERT_EQ(deploy(prod(1)), "a");
-  db_->stateful_packages.clear();
-  db_->data_nodes.clear();
-  fleet_[0].row.metadata.protocol_level = stateful_level - 1;
-  EXPECT_THAT(deploy(prod(1).set("settings", Array{Value("stateful")})),
-              HasSubstr("on a is too old for 'stateful'"));
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ class Releases : public testing::Test {
   Releases() {
     for (const char* id : {"a", "b"}) {
       fleet.push_back({.id = id});
-      fleet.back().row = {.id = id, .metadata = {.protocol_level = release_command_level}};
+      fleet.back().row = {.id = id, .metadata = {.protocol_level = protocol_level}};
       set_off(fleet.back(), false);
     }
   }
@@ -215,11 +215,6 @@ TEST_F(Releases, one_that_may_have_started_never_moves_and_holds_up_the_next_unt
   pass(800);
   EXPECT_EQ(current->release->status, RunStatus::unknown);
   EXPECT_EQ(plan('3')->release->node, "b");
-}
-
-TEST_F(Releases, an_older_node_refuses_the_key) {
-  fleet[1].row.metadata.protocol_level = release_command_level - 1;
-  EXPECT_THAT(plan('1').error().message(), HasSubstr("on b is too old for 'program.release'"));
 }
 
 // Release 1.4.0 refuses a request with a member that it does not know.

@@ -4,7 +4,6 @@
 
 #include "fleet/writer_relay.hpp"
 #include "model/method_path.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -75,7 +74,7 @@ void NodeReports::ask_through_coordinator(const PollPtr& poll) {
   std::vector<std::string> others = leadership_.other_coordinators();
   std::erase_if(others, [&](const std::string& id) {
     const ClusterMember* const member = view->find(id);
-    return id == poll->node || member == nullptr || !member->is_living() || member->level() < relay_level;
+    return id == poll->node || member == nullptr || !member->is_living();
   });
   if (others.empty()) return;
   const std::size_t failures = failed_relays_[poll->node];

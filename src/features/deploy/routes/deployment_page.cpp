@@ -189,19 +189,18 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
   const Copies& copies = *deployment.copies;
   const std::size_t placed = deployment.select.exact_ids().size();
   const std::size_t present = deployment.is_rolling() ? placed : running_copies(deployment, fleet);
-  std::vector<std::string> older, silent, disabled, parts;
+  std::vector<std::string> silent, disabled, parts;
   std::size_t able = 0;
   for (const FleetNode& node : fleet) {
     if (node.is_off || !copies.among.matches(node.row)) continue;
-    if (!can_run(node, deployment)) older.push_back(node.id);
     if (node.is_silent) silent.push_back(node.id);
-    if (can_take_copy(node) && can_run(node, deployment)) ++able;
+    if (can_take_copy(node)) ++able;
     if (const ServiceReport* const report = node.report(deployment.service);
         report != nullptr && report->readiness() == Readiness::disabled)
       disabled.push_back(node.id);
   }
-  const std::size_t wanted = copies.count > 0 ? copies.count : able + older.size();
-  if (present >= wanted || (copies.count == 0 && older.empty() && placed >= wanted)) return {};
+  const std::size_t wanted = copies.count > 0 ? copies.count : able;
+  if (present >= wanted || (copies.count == 0 && placed >= wanted)) return {};
   parts.push_back(fmt::format("{} of {} {} {}", present, wanted, wanted == 1 ? "copy" : "copies",
                               deployment.is_rolling() ? "placed" : "running"));
   const bool is_pinned = deployment.is_stateful() || !absent_holders(deployment, fleet).empty();
@@ -214,7 +213,6 @@ std::string shortfall_of(const Deployment& deployment, const FleetNodes& fleet) 
     parts.emplace_back("nodes that share a services folder count once, so give each its own --services-dir");
   if (!silent.empty()) parts.push_back(fmt::format("no response from {}", fmt::join(silent, ", ")));
   if (!disabled.empty()) parts.push_back(fmt::format("it is disabled on {}", fmt::join(disabled, ", ")));
-  if (!older.empty()) parts.push_back(fmt::format("p2p_admin is too old on {}", fmt::join(older, ", ")));
   if (copies.credential)
     parts.push_back("copies go only where the rules of " + copies.credential->subject + " allow");
   return fmt::format("{}", fmt::join(parts, "; "));

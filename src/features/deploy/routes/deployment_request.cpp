@@ -111,10 +111,7 @@ constexpr std::array deployment_request_fields{
         "The package has `stateful = true`. A coordinator that would ignore that "
         "setting refuses this member")
         .omit_empty(),
-    field<&DeploymentRequest::commit>(
-        "commit",
-        "The git commit of the folder, for `recent`. Send it only if the response to a dry run has that "
-        "member, because earlier releases refuse it")
+    field<&DeploymentRequest::commit>("commit", "The git commit of the folder, for `recent`")
         .matching(&is_commit_hash, "40 or 64 lowercase hexadecimal digits")
         .omit_empty(),
     field<&DeploymentRequest::is_commit_dirty>("commit_is_dirty", "The folder has uncommitted changes")

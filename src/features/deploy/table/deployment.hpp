@@ -265,7 +265,7 @@ struct DeploymentTable {
   std::uint64_t version = 0;
   RowList<Deployment> deployments{};
   std::uint64_t last_epoch = 0;  ///< 0: copies have never been used
-  bool has_options = false;      ///< false if an earlier release has written it; see kept_options.hpp
+  bool has_options = false;      ///< without it, release 1.5.0 would take options from another file
   UnknownMembers unknown{};
   static const DocumentType document;
 

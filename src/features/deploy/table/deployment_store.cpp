@@ -12,7 +12,6 @@
 #include "deploy/cluster_files.hpp"
 #include "deploy/data/data_record.hpp"
 #include "deploy/reports/node_reports.hpp"
-#include "deploy/table/kept_options.hpp"
 #include "deploy/table/recent_deployments.hpp"
 #include "fleet/format_permit.hpp"
 #include "state/cluster_keys.hpp"
@@ -97,13 +96,6 @@ void DeploymentStore::table_changed() {
   highest_epoch_ = std::max(highest_epoch_, table.last_epoch);
   stalled_.clear();
   watch_failovers();
-  if (node_.leadership.signer().may_sign() && table.has_options)
-    option_writes_.replace([&state = node_.state, table] { return keep_options(state, table); },
-                           [this](const Result<void>& kept) {
-                             if (!kept)
-                               node_.log.error("Deploy", "{}; a downgrade would lose --replace-unhealthy",
-                                               kept.error().message());
-                           });
   changed_(before);
 }
 
@@ -119,9 +111,7 @@ void DeploymentStore::save(const Edit& edit, Job then) {
 
 DeploymentStore::Edit DeploymentStore::with_epochs(Edit edit) {
   return [this, edit = std::move(edit)](DeploymentTable& table) {
-    if (const Result<bool> restored = restore_options(node_.state, table); !restored)
-      node_.log.error("Deploy", "{}; deploy services again with --replace-unhealthy if they had it",
-                      restored.error().message());
+    table.has_options = true;
     const DeploymentTable before = table;
     Result<void> edited = edit(table);
     if (edited) failovers_.carry_over(before, table, node_.clock.now());
@@ -168,10 +158,7 @@ bool DeploymentStore::watch_failovers() {
   return failovers_.observe(table, node_.clock.now());
 }
 
-void DeploymentStore::repair() {
-  renew_epochs_after_recovery();
-  restore_dropped_options();
-}
+void DeploymentStore::repair() { renew_epochs_after_recovery(); }
 
 /// Epochs are at least the time at which they were given, so a recovery can outrank placements that it has lost.
 ///
@@ -184,15 +171,6 @@ void DeploymentStore::renew_epochs_after_recovery() {
   if (table_.snapshot().last_epoch >= recovered_ms) return;
   highest_epoch_ = std::max(highest_epoch_, recovered_ms);
   save([](DeploymentTable&) { return Result<void>(); });  // the next tick tries again
-}
-
-void DeploymentStore::restore_dropped_options() {
-  if (table_.snapshot().has_options || options_checked_ == table_.snapshot().version) return;
-  DeploymentTable table = table_.snapshot();
-  if (restore_options(node_.state, table).value_or(true))
-    save([](DeploymentTable&) { return Result<void>(); });  // the next tick tries again
-  else
-    options_checked_ = table.version;
 }
 
 std::string DeploymentStore::unstored_problem() const {

@@ -76,19 +76,17 @@ class DeploymentStore {
   /// Returns whether the table has an earlier failover time that it no longer needs.
   bool watch_failovers();
   void renew_epochs_after_recovery();
-  void restore_dropped_options();
 
   DeployContext& node_;
   const std::string folder_;
   TableFile<DeploymentTable> store_;
   ReplicatedTable<TableFile<DeploymentTable>> table_;
-  WriteQueue option_writes_{&node_.loop}, format_writes_{&node_.loop};
+  WriteQueue format_writes_{&node_.loop};
   Changed changed_;
   DeploymentTable applied_;  // as of the last `table_changed`
   FailoverWatch failovers_;
   std::string failover_term_;
-  std::uint64_t options_checked_ = 0;  // the last version in which no dropped options were found
-  std::uint64_t highest_epoch_ = 0;    // of all tables since the start
+  std::uint64_t highest_epoch_ = 0;  // of all tables since the start
   bool has_raised_format_ = false, has_failover_format_ = false, was_shared_ = false;
   std::string problem_;  // why the table's file cannot be read; already logged
   std::string stalled_;

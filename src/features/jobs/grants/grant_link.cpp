@@ -22,8 +22,6 @@ Result<Value> read_grant_response(const std::string& from, const Result<Value>& 
   if (response)
     return read_result_row(*response).value_or(
         fail(Errc::node_unreachable, from + " has sent an invalid response"));
-  if (response.error().code() == Errc::not_found)
-    return fail(Errc::unavailable, "a coordinator runs an earlier release, and must be upgraded");
   return fail(Errc::node_unreachable, "no writer responds (" + response.error().message() + ')');
 }
 

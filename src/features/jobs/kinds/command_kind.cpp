@@ -8,7 +8,6 @@
 #include "jobs/running/job_vars.hpp"
 #include "jobs/running/remote_command.hpp"
 #include "model/method_path.hpp"
-#include "model/protocol_level.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {
@@ -21,7 +20,6 @@ class CommandKind final : public JobKind {
   [[nodiscard]] JobTraits traits(const JobSpec& spec) const override {
     const CommandJob& command = of(spec);
     const bool is_outside = command.account || command.service;
-    const int level = command.service ? in_service_level : command.vars.empty() ? 1 : vars_level;
     const WantedAction right =
         command.service ? WantedAction{.action = Action::own, .object = *command.service}
                         : WantedAction{.action = Action::run, .account = command.account.value_or("")};
@@ -30,7 +28,6 @@ class CommandKind final : public JobKind {
             .service = command.service.value_or(""),
             .has_input = command.has_input,
             .runs_in_task = is_outside || command.has_input,
-            .coordinator_level = level,
             .time_to_return = is_outside ? RemoteCommand::grace_for_detached : std::chrono::seconds(0)};
   }
 

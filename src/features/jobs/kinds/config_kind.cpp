@@ -3,7 +3,6 @@
 #include "config/shown_values.hpp"
 #include "feature/settings_requests.hpp"
 #include "jobs/kinds/job_kind.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -75,9 +74,7 @@ class ConfigJobKind final : public JobKind {
  public:
   [[nodiscard]] std::string_view name() const override { return "config"; }
   [[nodiscard]] JobTraits traits(const JobSpec& /*spec*/) const override {
-    return {.right = {.action = Action::run, .account = "root"},
-            .coordinator_level = config_set_level,
-            .worker_level = config_set_level};
+    return {.right = {.action = Action::run, .account = "root"}};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {

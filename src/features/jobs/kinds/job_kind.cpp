@@ -10,7 +10,6 @@
 #include "jobs/planning/service_nodes.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/running/remote_command.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 
@@ -23,14 +22,9 @@ std::span<const JobKind* const> job_kinds() {
 
 JobTraits traits_of(const JobSpec& spec) {
   JobTraits traits = kind_of(spec).traits(spec);
-  if (spec.waits_for_jobs)
-    traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, patch_level);
-  if (spec.keeps_available || (traits.reboots && !spec.accept.covers(Risk::Kind::outage)))
-    traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, readiness_level);
   if (spec.runbook.name.empty()) return traits;
   traits.right = {.action = Action::runbook, .object = spec.runbook.name};
   traits.has_rivals = spec.batch.has_value();
-  traits.coordinator_level = std::max<std::int64_t>(traits.coordinator_level, runbooks_level);
   return traits;
 }
 
@@ -90,10 +84,8 @@ Value JobKind::call_params(const JobRecord& job, const JobNode& node) const {
   }
   if (may_fill_lost_data(job.spec, node.id)) params.set("may_fill_lost_data", true);
   if (Value env = env_with_params(job.spec); env.size() > 0) params.set("env", std::move(env));
-  if (job.by.credential && node.protocol_level >= job_credential_level)
-    params.set("credential", job.by.credential->to_value());
-  if (traits(job.spec).restarts_nodes && node.protocol_level >= patch_level)
-    params.set("restart", RestartOptions::of(job.spec).to_value());
+  if (job.by.credential) params.set("credential", job.by.credential->to_value());
+  if (traits(job.spec).restarts_nodes) params.set("restart", RestartOptions::of(job.spec).to_value());
   return params;
 }
 

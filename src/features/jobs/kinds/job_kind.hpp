@@ -28,12 +28,10 @@ struct JobTraits {
   bool downgrades = false;         ///< a coordinator may return with a release that does not protect services
   bool completes_batches = false;  ///< no machine starts while one of the batch before is unfinished
   bool has_input = false;
-  bool runs_in_task = false;           ///< the machine keeps the outcome until the job has saved it
-  bool has_rivals = false;             ///< `check_rivals` decides whether it may start
-  bool keeps_latest = false;           ///< the newest such job is kept beyond the limits
-  std::string_view quota = "job";      ///< the limits on running and kept jobs apply to each quota
-  std::int64_t coordinator_level = 1;  ///< the protocol level from which a coordinator can continue it
-  std::int64_t worker_level = 0;       ///< and from which a machine can do the work
+  bool runs_in_task = false;       ///< the machine keeps the outcome until the job has saved it
+  bool has_rivals = false;         ///< `check_rivals` decides whether it may start
+  bool keeps_latest = false;       ///< the newest such job is kept beyond the limits
+  std::string_view quota = "job";  ///< the limits on running and kept jobs apply to each quota
   std::chrono::milliseconds time_to_return{};
   std::chrono::milliseconds
       time_for_locks{};  ///< how long the job waits for a machine that cannot restart yet

@@ -5,7 +5,6 @@
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/running/remote_command.hpp"
 #include "model/documents/known_members.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -22,8 +21,6 @@ class PatchKind final : public JobKind {
             .reboots = patch.reboot,
             .completes_batches = !patch.preview,
             .runs_in_task = true,
-            .coordinator_level = patch_level,
-            .worker_level = patch_level,
             .time_to_return = patch.reboot ? patch.reboot_timeout : RemoteCommand::grace_for_detached,
             .time_for_services = patch.reboot_timeout,
             .away_notice = "waiting for the machine to return"};

@@ -7,7 +7,6 @@
 #include "model/documents/known_members.hpp"
 #include "model/failure_rule.hpp"
 #include "model/may_have_run.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -154,8 +153,7 @@ class UnitKind final : public JobKind {
   [[nodiscard]] JobTraits traits(const JobSpec& spec) const override {
     return {.right = {.action = Action::unit, .object = of(spec).name},
             .changed_unit = of(spec).name,
-            .quota = "unit job",
-            .coordinator_level = job_planning_level};
+            .quota = "unit job"};
   }
 
   [[nodiscard]] Result<void> read(const Value& body, JobSpec& spec) const override {

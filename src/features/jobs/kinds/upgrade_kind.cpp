@@ -8,7 +8,6 @@
 #include "jobs/restarts/restart_rule.hpp"
 #include "jobs/running/remote_command.hpp"
 #include "model/documents/known_members.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -50,7 +49,6 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
         done_(std::move(done)) {}
 
   void begin() {
-    if (auto fit = check_releases(); !fit) return done_(fail(fit.error()));
     if (auto fit = check_coordinators(); !fit) return done_(fail(fit.error()));
     others_.list(then(upgrade().action == "rollback" ? &UpgradePreparation::find_what_to_undo
                                                      : &UpgradePreparation::check_machines));
@@ -66,18 +64,6 @@ class UpgradePreparation : public std::enable_shared_from_this<UpgradePreparatio
     return [self = shared_from_this(), step](const Result<T>& result) {
       result ? (*self.*step)(*result) : self->done_(fail(result.error()));
     };
-  }
-
-  [[nodiscard]] Result<void> check_releases() const {
-    std::vector<std::string> older;
-    for (const std::string& id : nodes_)
-      if (machines_[id].is_up && machines_[id].protocol_level < upgrade_level) older.push_back(id);
-    if (older.empty()) return {};
-    return fail(
-        Errc::conflict,
-        names_text(older, older.size()) + ": the release there has no `upgrade`; nothing was changed",
-        Value{{"hint",
-               "install the package there by hand once, or leave those nodes out with --node '!NAME'"}});
   }
 
   /// Beyond the restart rule: a new version may not start, and a coordinator that is off cannot step in.

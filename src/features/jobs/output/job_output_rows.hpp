@@ -16,7 +16,7 @@
 
 namespace p2p {
 
-/// `item`: of system.read_command or system.follow_command. Without `has_room` its output is counted as dropped.
+/// `item`: of system.read_command, or the `lines` of a job that is one call. Without `has_room` its output is counted as dropped.
 void add_output_rows(const Value& item, JobNode& node, bool has_room, std::string& rows);
 
 /// Adds those of the bytes that the log lacks. `chunk`: their row in the log of the job's earlier coordinator.

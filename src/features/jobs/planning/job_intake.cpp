@@ -224,7 +224,6 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
       return survey_services();
     if (auto allowed = traits_of(spec_).restarts_nodes ? judge_restarts(*job) : judge_tags(*job); !allowed)
       return finish(fail(allowed.error()));
-    std::ranges::move(plan_warnings(*job, jobs_.machines()), std::back_inserter(warnings_));
     if (spec_.is_dry_run) return finish_dry_run(*job);
     if (auto admitted = origin_.admit ? origin_.admit() : Result<void>(); !admitted)
       return finish(fail(admitted.error()));
@@ -347,8 +346,7 @@ class JobIntake::Submission : public std::enable_shared_from_this<Submission> {
       node.certainty = Certainty::was_off;
     }
     if (!traits_of(spec_).service.empty()) {
-      if (auto usable = check_service_nodes(job, rows, jobs_.machines(), *copies_); !usable)
-        return fail(usable.error());
+      leave_out_nodes_without_service(job, rows, *copies_);
       for (const std::string& warning : lost_data_warnings(job, *copies_)) warn_once(warning);
     }
     job.by = **by;

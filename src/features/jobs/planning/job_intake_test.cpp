@@ -167,33 +167,19 @@ class NightlyTrim final : public Feature {
   std::set<std::string>& ids_;
 };
 
-TEST(JobIntake,
-     a_command_in_a_service_is_refused_while_its_machine_or_a_coordinator_runs_an_earlier_release) {
+TEST(JobIntake, a_command_in_a_service_goes_to_the_machine_of_its_copy) {
   TestKeeper keeper;
   keeper.copies.services = {{.service = "shop", .copies = {{"web-2"}}}};
   keeper.cluster.rows[0].role = "coordinator";
   const JobSpec spec{.work = CommandJob{.text = "true", .service = "shop"}, .select = Value::object()};
-  for (const std::size_t older : {0UZ, 2UZ}) {
-    for (NodeRow& row : keeper.cluster.rows) row.metadata.protocol_level = in_service_level;
-    keeper.cluster.rows[older].metadata.protocol_level = in_service_level - 1;
-    const Result<Value> job = keeper.submit(spec);
-    ASSERT_FALSE(job);
-    EXPECT_THAT(job.error().message(), testing::HasSubstr("runs on " + keeper.cluster.rows[older].id + ';'));
-  }
-  EXPECT_TRUE(keeper.jobs->list().empty());
-  EXPECT_TRUE(keeper.cluster.remote.sent.empty());
-
-  keeper.cluster.rows[2].metadata.protocol_level = in_service_level;
   ASSERT_TRUE(keeper.submit(spec));
   EXPECT_EQ(keeper.row()["node_id"], Value("web-2"));
   EXPECT_THAT(keeper.cluster.remote.sent.at(0).params, testing::HasSubstr(R"("service":"shop")"));
-  // Earlier releases ignore a saved job with a member that they do not know.
   EXPECT_EQ(keeper.jobs->request_of(keeper.jobs->list().at(0).id)["in"], Value("shop"));
 }
 
 TEST(JobIntake, a_runbook_does_not_touch_the_empty_folder_of_a_copy_that_awaits_its_data) {
   TestKeeper keeper;
-  for (NodeRow& row : keeper.cluster.rows) row.metadata.protocol_level = in_service_level;
   keeper.copies.services = {
       {.service = "db", .copies = {{.node = "web-2", .awaits_data = true}}, .is_stateful = true}};
   const Value on_its_machine{{"nodes", Value::array({"web-2"})}};

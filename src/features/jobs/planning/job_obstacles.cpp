@@ -21,8 +21,6 @@ namespace {
 
 MachinePermission permission_in(const FanOutRow& row) {
   if (!row.error) return readable_part<MachinePermission>(row.result);
-  if (row.error->code() == Errc::not_found)
-    return {"unknown", "earlier_release", "the node runs an earlier release, which cannot tell beforehand"};
   return {"unknown", "no_response", "the node could not be asked: " + row.error->message()};
 }
 

@@ -22,12 +22,12 @@ TEST(JobObstacles, machines_share_a_hint_only_if_their_lists_are_equal) {
 
 TEST(JobObstacles, only_a_machine_that_says_so_counts_as_allowed) {
   const JobObstacles found = job_obstacles({FanOutRow::of("a", Value{{"verdict", "allowed"}}),
-                                            FanOutRow::of("old", fail(Errc::not_found, "no route")),
+                                            FanOutRow::of("lost", fail(Errc::not_found, "no route")),
                                             FanOutRow::of("slow", fail(Errc::timeout, "late")),
                                             FanOutRow::of("odd", Value{{"verdict", 1}})});
   EXPECT_TRUE(found.denied.empty());
   ASSERT_EQ(found.unchecked.size(), 3U);
-  EXPECT_EQ(found.unchecked[0].cause, "earlier_release");
+  EXPECT_EQ(found.unchecked[0].cause, "no_response");
   EXPECT_EQ(found.unchecked[1].cause, "no_response");
 }
 

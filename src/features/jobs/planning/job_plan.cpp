@@ -8,7 +8,6 @@
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/restarts/restart_rule.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 #include "service_layer/lists/selection.hpp"
 
@@ -78,30 +77,10 @@ JobRecord plan_job(JobSpec spec, const std::vector<std::string>& nodes, const Jo
     } else if (!status.empty()) {
       node.leave_out(JobNodeStatus::unreachable, "not run: the machine is off (" + status + ')');
       node.certainty = Certainty::was_off;
-    } else if (node.protocol_level < traits_of(job.spec).worker_level) {
-      node.leave_out(JobNodeStatus::failed, "not run: the node runs an earlier release; upgrade it first");
     }
   }
   if (traits_of(job.spec).restarts_nodes) order_for_restart(job.nodes, machines);
   return job;
-}
-
-std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& machines) {
-  std::vector<std::string> warnings;
-  for (const auto& [id, takes_part] : machines.voters())
-    if (machines[id].is_up && machines[id].protocol_level < traits_of(job.spec).coordinator_level)
-      warnings.push_back("the coordinator " + id +
-                         " runs an earlier release, and could not continue this job");
-  if (!traits_of(job.spec).restarts_nodes) return warnings;
-  std::vector<std::string> older;
-  for (const JobNode& node : job.nodes)
-    if (!node.has_ended() && node.protocol_level < patch_level) older.push_back(node.id);
-  if (!older.empty())
-    warnings.push_back(
-        names_text(older, 10) +
-        ": the earlier release there restarts without checking for locks, other jobs and invalid settings" +
-        (traits_of(job.spec).reboots_if_needed_now ? ", and only if /run/reboot-required exists" : ""));
-  return warnings;
 }
 
 JobPlan plan_document(const JobRecord& job) {

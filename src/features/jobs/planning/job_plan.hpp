@@ -25,8 +25,6 @@ namespace p2p {
 /// The job before its start, without id, time and caller.
 [[nodiscard]] JobRecord plan_job(JobSpec spec, const std::vector<std::string>& nodes,
                                  const JobMachines& machines);
-/// What the job lacks because a machine or a coordinator runs an earlier release.
-[[nodiscard]] std::vector<std::string> plan_warnings(const JobRecord& job, const JobMachines& machines);
 /// The response to a dry run. Its `batches` are how the machines would start if each took equally long.
 [[nodiscard]] JobPlan plan_document(const JobRecord& job);
 

@@ -6,7 +6,6 @@
 #include "fleet/broadcast_options.hpp"
 #include "fleet/service_machine.hpp"
 #include "jobs/kinds/job_kind.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -58,8 +57,7 @@ std::vector<std::string> lost_data_warnings(const JobRecord& job, const Availabi
   return warnings;
 }
 
-Result<void> check_service_nodes(JobRecord& job, const NodeRows& rows, const JobMachines& machines,
-                                 const Availability& copies) {
+void leave_out_nodes_without_service(JobRecord& job, const NodeRows& rows, const Availability& copies) {
   const std::string service = traits_of(job.spec).service;
   const ServiceCopies* const deployed = deployed_copies(copies, service);
   const std::set<std::string> announcing = nodes_announcing(service, rows);
@@ -73,27 +71,13 @@ Result<void> check_service_nodes(JobRecord& job, const NodeRows& rows, const Job
       return "the data of " + service + " is missing on this machine; see `p2p_admin status`";
     return {};
   };
-  std::set<std::string> older;
-  const auto note_release = [&](const JobMachine& machine) {
-    if (machine.is_up && machine.protocol_level < in_service_level) older.insert(machine.id);
-  };
   for (JobNode& node : job.nodes) {
     if (node.has_ended()) continue;
     if (const std::string obstacle = obstacle_on(node.id); !obstacle.empty()) {
       node.absence = Absence::none;
       node.leave_out(JobNodeStatus::failed, "not run: " + obstacle);
-    } else {
-      note_release(machines[node.id]);
     }
   }
-  // For a runbook they were checked when it was saved. A later downgrade of one should not cost the nightly dump.
-  for (const std::string& id : machines.central())
-    if (machines[id].is_coordinator && job.spec.runbook.name.empty()) note_release(machines[id]);
-  if (older.empty()) return {};
-  return fail(Errc::conflict,
-              "in (--in): an earlier release, which lacks it, runs on " +
-                  names_text({older.begin(), older.end()}, 10) + "; nothing was started",
-              Value{{"hint", "upgrade first with p2p_admin upgrade"}});
 }
 
 }  // namespace p2p

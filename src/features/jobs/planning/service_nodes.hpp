@@ -19,9 +19,7 @@ namespace p2p {
 
 /// Fails the machines that lack a deployed service, and for a runbook also those that lack its data. If the service is
 /// deployed nowhere, each machine answers for itself.
-/// conflict if one of the others, or a coordinator, runs a release without `--in`.
-[[nodiscard]] Result<void> check_service_nodes(JobRecord& job, const NodeRows& rows,
-                                               const JobMachines& machines, const Availability& copies);
+void leave_out_nodes_without_service(JobRecord& job, const NodeRows& rows, const Availability& copies);
 
 /// Whether a person has chosen this node by its id for a command in a service's environment. See TaskService.
 [[nodiscard]] bool may_fill_lost_data(const JobSpec& spec, const std::string& node);

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "jobs/kinds/job_kind.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 
 namespace p2p {
 namespace {
@@ -99,7 +99,7 @@ void count_returning_copies_as_ready(Availability& now, const RestartingNodes& r
 /// Release 1.5.0 accepts all outages or none, both when it drains its machine and when it continues a job.
 bool can_accept_by_service(const JobRecord& job, const JobMachines& machines) {
   const auto is_older = [&](const std::string& id) {
-    return machines[id].is_up && machines[id].protocol_level < safe_defaults_level;
+    return machines[id].is_up && is_previous_release(machines[id].protocol_level);
   };
   const auto is_older_voter = [&](const auto& voter) { return is_older(voter.first); };
   return std::ranges::none_of(job.nodes, is_older, &JobNode::id) &&
@@ -157,8 +157,6 @@ ServiceEffects service_effects(const JobRecord& job, const JobMachines& machines
     if (is_alone || open_batch == turns.size()) turns.emplace_back();
     Disruption& turn = is_alone ? turns.back() : turns[open_batch];
     add_restart(node.id, reboots, machines, now, turn);
-    // An earlier release would reboot even if its copy could not move.
-    if (!accepts_all && node.protocol_level < readiness_level) turn.stopped.insert(node.id);
     whole.stopped.insert(node.id);
     largest = std::max(largest, turn.drained.size() + turn.stopped.size());
   }

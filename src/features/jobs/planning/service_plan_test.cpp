@@ -64,13 +64,10 @@ TEST_F(RestartWithServices, a_rollback_takes_the_coordinator_last_if_there_are_s
   EXPECT_THAT(spec.first, testing::IsEmpty());
 }
 
-TEST_F(RestartWithServices, the_plan_names_outages_and_what_it_cannot_check) {
+TEST_F(RestartWithServices, the_plan_names_outages) {
   deploy("shop", "ab");
-  copies_.services[0].copies[0].is_unchecked = true;
   copies_.services[0].copies[1].state = KnownCopy::State::unready;
   plan("50%");
-  EXPECT_THAT(warnings(),
-              testing::ElementsAre(testing::HasSubstr("cannot be checked on the earlier release")));
   EXPECT_EQ(risks(), "outage:shop ");
 }
 

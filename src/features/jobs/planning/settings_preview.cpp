@@ -16,8 +16,6 @@ constexpr FanOutRules settings_preview_rules{.batch = Peers::request_rules.batch
 
 /// Why a machine has no preview; empty if it has one.
 std::string missing_settings_preview(const FanOutRow& row) {
-  if (row.error && row.error->code() == Errc::not_found)
-    return "the old values are unknown (an earlier release)";
   if (row.error) return "the old values are unknown (" + row.error->message() + ')';
   if (row.result["settings"].is_array()) return {};
   return "the change would be refused (" + plain_text(row.result["error"]) + ')';

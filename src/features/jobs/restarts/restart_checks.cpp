@@ -8,7 +8,6 @@
 #include "config/live_config.hpp"
 #include "jobs/kinds/job_kind.hpp"
 #include "jobs/kinds/upgrade_command.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -112,8 +111,7 @@ void RestartChecks::forecast(const JobRecord& plan, Warnings done) {
     question.set("rollback", string_array(std::get<UpgradeJob>(plan.spec.work).packages));
   std::vector<std::string> nodes;
   for (const JobNode& node : plan.nodes)
-    if (!node.has_ended() && !node.is_awaited() && node.protocol_level >= patch_level)
-      nodes.push_back(node.id);
+    if (!node.has_ended() && !node.is_awaited()) nodes.push_back(node.id);
   if (nodes.empty()) return done({});
   fan_out(
       node_.loop, std::move(nodes), Peers::request_rules,

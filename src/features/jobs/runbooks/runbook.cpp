@@ -123,14 +123,6 @@ bool Runbook::is_granted_to(const std::string& folder) const {
   return services && std::ranges::count(*services, folder) > 0;
 }
 
-std::string Runbook::extended_part() const {
-  if (schedule && schedule->is_extended()) return "#, L or a wrapping range in a schedule";
-  for (const Param& param : params)
-    if (const auto pattern = ParamPattern::compile(param.pattern); pattern && pattern->extended_size() > 0)
-      return "so large a count of a Unicode class as in the parameter " + param.name;
-  return {};
-}
-
 Result<void> Runbook::validate() const {
   if (!job.is_object()) return invalid_job("job: expected an object, as for POST /jobs");
   for (const Param& param : params)

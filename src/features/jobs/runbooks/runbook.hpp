@@ -40,8 +40,6 @@ struct Runbook {
     return services.value_or(std::vector<std::string>());
   }
   [[nodiscard]] bool is_granted_to(const std::string& folder) const;
-  /// Describes what release 1.3.0 cannot read in its schedule or patterns. Empty if there is nothing.
-  [[nodiscard]] std::string extended_part() const;
   [[nodiscard]] Result<void> validate() const;
   /// Checks the job, the patterns and the defaults.
   [[nodiscard]] Result<void> check() const;

@@ -13,7 +13,6 @@
 #include "jobs/planning/job_request.hpp"
 #include "jobs/runbooks/param_pattern.hpp"
 #include "jobs/runbooks/runbooks.hpp"
-#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "model/value_text.hpp"
 
@@ -60,16 +59,6 @@ void add_param_doubts(const Runbook& runbook, const CommandJob& command, std::ve
       doubts.push_back("it does not mention $" + param_variable(param.name) +
                        "; if your own shell has replaced that, put the whole command in single quotes");
   for (const std::string& name : used) doubts.push_back("no parameter sets $" + shortened(name, 80));
-}
-
-void add_release_doubts(const Runbook& runbook, const NodeRows& rows, std::vector<std::string>& doubts) {
-  for (const char* member : {"keep_available", "ignore_services"}) {
-    if (runbook.job.find(member) == nullptr) continue;
-    for (const NodeRow& row : rows)
-      if (row.is_coordinator() && row.level() < readiness_level)
-        doubts.push_back(
-            fmt::format("the coordinator {} cannot run it, because its release lacks {}", row.id, member));
-  }
 }
 
 void add_grant_doubts(const JobsContext& node, const Runbook& old, const Runbook& runbook,
@@ -131,7 +120,6 @@ std::vector<std::string> runbook_doubts(const JobsContext& node, const Runbook& 
     if (each.members.empty())
       doubts.push_back(fmt::format("--{} {} names no known machine", each.kind, each.term));
   if (machines.empty()) doubts.emplace_back("it selects no machine now, so a run would fail");
-  add_release_doubts(runbook, rows, doubts);
   const auto* const command = std::get_if<CommandJob>(&spec.work);
   if (command == nullptr) return doubts;
   add_param_doubts(runbook, *command, doubts);

@@ -5,10 +5,9 @@
 #include <fmt/format.h>
 
 #include "bridge/selector_checks.hpp"
-#include "fleet/format_permit.hpp"
 #include "jobs/cluster_files.hpp"
 #include "jobs/schedules/cron.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/value_text.hpp"
 #include "service_layer/lists/selection.hpp"
 
@@ -131,49 +130,22 @@ void Runbooks::check_conditions(std::vector<Runbook> left, CallerPtr by,
                     });
 }
 
-/// `ability`: what a coordinator below that level of the protocol cannot do.
-Result<void> Runbooks::check_level(int level, const std::string& ability) const {
-  const ClusterViewPtr view = node_.peers.members();
-  for (const std::string& id : node_.leadership.other_coordinators()) {
+/// As the writer, the previous release would not run a runbook that has `accept`.
+Result<void> Runbooks::check_acceptances(const RunbookChange& change, const RunbookOutcome& outcome) const {
+  const ClusterViewPtr view = node_.peers.machines();
+  const std::vector<std::string> others = node_.leadership.other_coordinators();
+  const auto older = std::ranges::find_if(others, [&view](const std::string& id) {
     const ClusterMember* const other = view->find(id);
-    if (other != nullptr && other->level() < level)
-      return fail(Errc::conflict,
-                  fmt::format("the coordinator {} runs an earlier release, which cannot {}; upgrade it", id,
-                              ability));
-    if (other == nullptr && !check_format_5(node_.leadership, node_.peers, node_.state))
-      return fail(Errc::conflict, "the coordinator " + id +
-                                      " is off, and may run an earlier release; start it, or remove it");
-  }
-  return {};
-}
-
-/// An earlier release would skip the runbook, and continue a service's job after its grant has ended.
-Result<void> Runbooks::check_new_grants(const RunbookChange& change) const {
-  bool adds_grant = false;
-  for (const auto& [name, runbook] : change.set)
-    for (const std::string& folder : runbook.grantees()) adds_grant = adds_grant || !is_granted(name, folder);
-  if (!adds_grant) return {};
-  const Result<void> known = check_level(grants_level, "grant runbooks to services");
-  return known ? known : fail(Errc::conflict, "for (--for): " + known.error().message());
-}
-
-/// As the writer, an earlier release would not run the runbook.
-Result<void> Runbooks::check_extended_parts(const RunbookChange& change,
-                                            const RunbookOutcome& outcome) const {
+    return other != nullptr && is_previous_release(other->level());
+  });
+  if (older == others.end()) return {};
   for (const auto* names : {&outcome.added, &outcome.changed})
-    for (const std::string& name : *names) {
-      if (!change.set.at(name).job["in"].is_null())
-        if (auto known = check_level(in_service_level, "run a command in a service's environment (--in)");
-            !known)
-          return runbook_error(name, known.error());
+    for (const std::string& name : *names)
       if (!change.set.at(name).job["accept"].is_null())
-        if (auto known = check_level(safe_defaults_level, "read accept (--accept)"); !known)
-          return runbook_error(name, known.error());
-      const std::string part = change.set.at(name).extended_part();
-      if (part.empty()) continue;
-      if (auto known = check_level(extended_runbooks_level, "read " + part); !known)
-        return runbook_error(name, known.error());
-    }
+        return runbook_error(
+            name, {Errc::conflict,
+                   "the coordinator " + *older +
+                       " runs an earlier release, which cannot read accept (--accept); upgrade it"});
   return {};
 }
 
@@ -207,11 +179,7 @@ Result<RunbookOutcome> Runbooks::plan(const RunbookChange& change) {
   RunbookTable trial = table_.snapshot();
   Result<RunbookOutcome> outcome = change.apply(trial, {}, {});
   if (!outcome) return outcome;
-  // It must always be possible to stop a schedule.
-  const bool only_removes = !outcome->removed.empty() && outcome->added.empty() && outcome->changed.empty();
-  if (auto kept = table_.check_coordinators(); !kept && !only_removes) return fail(kept.error());
-  if (auto known = check_new_grants(change); !known) return fail(known.error());
-  if (auto known = check_extended_parts(change, *outcome); !known) return fail(known.error());
+  if (auto known = check_acceptances(change, *outcome); !known) return fail(known.error());
   review(trial, *outcome);
   compare(trial, *outcome, !change.preview, change.preview ? *change.preview : outcome->recorded);
   for (const auto& [name, runbook] : change.set)
@@ -233,8 +201,7 @@ void Runbooks::commit(const RunbookChange& change, const std::string& user, Done
         if (!others) return done(fail(others.error()));
         result.copies = *others;
         done(result);
-      },
-      /*is_urgent=*/true);  // `plan` has checked the coordinators
+      });
   scheduler_.changed();
 }
 

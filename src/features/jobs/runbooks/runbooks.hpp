@@ -38,10 +38,8 @@ class Runbooks {
   void check_conditions(std::vector<Runbook> left, CallerPtr by,
                         std::move_only_function<void(Result<void>)> done);
   [[nodiscard]] Result<RunbookOutcome> plan(const RunbookChange& change);
-  [[nodiscard]] Result<void> check_level(int level, const std::string& ability) const;
-  [[nodiscard]] Result<void> check_new_grants(const RunbookChange& change) const;
-  [[nodiscard]] Result<void> check_extended_parts(const RunbookChange& change,
-                                                  const RunbookOutcome& outcome) const;
+  [[nodiscard]] Result<void> check_acceptances(const RunbookChange& change,
+                                               const RunbookOutcome& outcome) const;
   [[nodiscard]] Result<void> check_selections(const RunbookChange& change) const;
   /// Adds `warnings` and `differences` to the result of RunbookChange::apply.
   void review(const RunbookTable& next, RunbookOutcome& outcome) const;

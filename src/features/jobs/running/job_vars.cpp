@@ -4,7 +4,7 @@
 
 #include "feature/feature.hpp"
 #include "feature/variables.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/var_name.hpp"
 
 namespace p2p {
@@ -28,9 +28,8 @@ Result<void> check_job_var_names(const CommandJob& command, const Value& env) {
 Result<Value> with_var_values(const CommandCalls& calls, const std::string& node, Value params) {
   const auto names = params["vars"].get<std::vector<std::string>>();
   if (names.empty()) return params;
-  if (calls.protocol_level(node) < vars_level)
-    return fail(Errc::conflict, "the node is unknown or runs an earlier release, which lacks --var, so " +
-                                    names.front() + " was not sent; upgrade it first");
+  if (is_too_old(calls.protocol_level(node)))  // nor are its labels known, which choose the values
+    return fail(Errc::conflict, "the node is unknown, so " + names.front() + " was not sent");
   Value env = params["env"], secrets = Value::array();
   for (const std::string& name : names) {
     const Result<ResolvedVar> var = calls.resolve_var(node, name);

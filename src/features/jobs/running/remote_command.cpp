@@ -5,7 +5,6 @@
 #include "jobs/restarts/restart_findings.hpp"
 #include "jobs/running/job_vars.hpp"
 #include "model/may_have_run.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
@@ -40,15 +39,9 @@ bool is_unreachable(const Error& error) {
 }
 
 CommandEnd refused_start(const Error& error) {
-  if (error.code() == Errc::invalid_params &&
-      error.detail()["errors"][0]["pointer"] == Value("#/script_base64"))
-    return {.certainty = Certainty::not_run,
-            .error = "the node runs an earlier release that accepts only UTF-8 scripts; upgrade it"};
   return {.status = is_unreachable(error) ? JobNodeStatus::unreachable : JobNodeStatus::failed,
           .certainty = Certainty::not_run,
-          .error = error.code() == Errc::method_not_found
-                       ? "the node runs an earlier release that does not support jobs; upgrade it"
-                       : error.message(),
+          .error = error.message(),
           .was_never_sent = is_unreachable(error),
           .is_busy = error.code() == Errc::overloaded,
           .is_locked = error.detail()["reason"] == Value("locked")};
@@ -75,8 +68,6 @@ RemoteCommand::RemoteCommand(CommandCalls& calls, Where where, const JobNode& no
     : calls_(calls),
       where_(std::move(where)),
       node_(node.id),
-      reads_chunks_(node.protocol_level >= output_chunks_level),
-      reads_with_start_(node.protocol_level >= await_start_level),
       listener_(listener),
       window_(
           calls,
@@ -88,13 +79,11 @@ RemoteCommand::RemoteCommand(CommandCalls& calls, Where where, const JobNode& no
             if (state_ == State::reading_ahead) schedule(State::pausing, {}, &RemoteCommand::read_ahead);
           }),
       is_lost_(node.certainty == Certainty::lost),
-      read_until_(reads_chunks_ ? node.output_bytes : node.lines),
+      read_until_(node.output_bytes),
       first_start_(now()),
-      known_since_(first_start_),
-      self_(std::make_shared<RemoteCommand*>(this)) {}
+      known_since_(first_start_) {}
 
 RemoteCommand::~RemoteCommand() {
-  *self_ = nullptr;
   state_ = State::ended;
   calls_.loop.cancel(timer_);
   while (is_calling_)
@@ -132,7 +121,6 @@ void RemoteCommand::release() {
 void RemoteCommand::proceed() {
   if (state_ == State::waiting_for_room) schedule(State::pausing, {}, &RemoteCommand::read_ahead);
   if (state_ == State::reading_ahead) window_.fill(read_until_);
-  if (state_ == State::reading && !reads_chunks_) schedule_items();
 }
 
 void RemoteCommand::schedule(State state, std::chrono::milliseconds pause, void (RemoteCommand::*step)()) {
@@ -161,7 +149,6 @@ void RemoteCommand::call(const char* method, Value params, std::chrono::nanoseco
 }
 
 void RemoteCommand::send_probe() {
-  wants_items = false;
   call("read_command", Value{{"job", where_.job}, {"after", 0}, {"max_bytes", 0}}, probe_time);
 }
 
@@ -177,31 +164,14 @@ void RemoteCommand::on_probe(const Result<Value>& result) {
 
 void RemoteCommand::send_start() {
   if (wants_stop_) return end({.status = JobNodeStatus::cancelled, .certainty = Certainty::not_run});
-  // An earlier release would refuse the call too, but write the values into its audit log.
-  if (!params_["env"].is_null() && calls_.protocol_level(node_) < job_env_level)
-    return end({.certainty = Certainty::not_run,
-                .error = "the node is unknown or runs an earlier release, which lacks --env; look for it in "
-                         "`p2p_admin nodes`, and upgrade it if it is listed"});
-  for (const auto& [member, option] : {std::pair{"user", "--as"}, {"input", "--stdin"}, {"reboot", "reboot"}})
-    if (!params_[member].is_null() && calls_.protocol_level(node_) < detached_jobs_level)
-      return end({.certainty = Certainty::not_run,
-                  .error = std::string("the node is unknown or runs an earlier release, which lacks ") +
-                           option + "; look for it in `p2p_admin nodes`, and upgrade it if it is listed"});
-  if (!params_["patch"].is_null() && calls_.protocol_level(node_) < patch_level)
-    return end({.certainty = Certainty::not_run,
-                .error = "the node is unknown or runs an earlier release, which lacks `patch`"});
-  if (!params_["service"].is_null() && calls_.is_up(node_) && calls_.protocol_level(node_) < in_service_level)
-    return end({.certainty = Certainty::not_run,
-                .error = "not run: the node runs an earlier release, which lacks --in; upgrade it first"});
   Result<Value> params = with_var_values(calls_, node_, params_);
   // After a restart of this node, the other's release and labels may not be known yet.
   if (!params && !calls_.is_up(node_) && now() < where_.wait_until)
     return schedule(State::starting, pause_between_tries, &RemoteCommand::send_start);
   if (!params) return end({.certainty = Certainty::not_run, .error = "not run: " + params.error().message()});
   ++starts_;
-  wants_items = false;
   call("start_command", *std::move(params), start_time);
-  if (!is_calling_ || !reads_with_start_) return;
+  if (!is_calling_) return;
   if (const std::size_t room = listener_.room(); room > 0) window_.read_with_start(room);
 }
 
@@ -219,10 +189,7 @@ void RemoteCommand::repeat_stop() {
 void RemoteCommand::read() {
   state_ = State::reading;
   repeat_stop();
-  wants_items = !reads_chunks_;
-  Value params{{"job", where_.job}, {"after", read_until_}};
-  if (!reads_chunks_) return call("follow_command", std::move(params), {});
-  params.set("attach", true);
+  Value params{{"job", where_.job}, {"after", read_until_}, {"attach", true}};
   // After a failure it first asks for nothing, which the other node answers without waiting for output.
   const bool is_probe = is_lost_ || unreachable_since_.has_value();
   call("read_command", std::move(params.set("max_bytes", is_probe ? 0 : listener_.room() >> timeouts_)),
@@ -245,22 +212,6 @@ void RemoteCommand::read_ahead() {
   schedule(State::waiting_for_room, keepalive_interval, &RemoteCommand::read);
 }
 
-void RemoteCommand::schedule_items() {
-  if (std::exchange(are_items_scheduled_, true)) return;
-  calls_.loop.post([self = self_] {
-    if (*self == nullptr) return;
-    (*self)->are_items_scheduled_ = false;
-    (*self)->take_items();
-  });
-}
-
-void RemoteCommand::take_items() {
-  Value item;
-  while (is_calling_ && state_ == State::reading && listener_.room() > 0 &&
-         calls_.peers.take_item(*this, item))
-    on_item(item);
-}
-
 void RemoteCommand::on_confirmed() {
   may_start_again_ = false;
   if (!std::exchange(is_confirmed_, true)) listener_.on_started(where_.index);
@@ -271,7 +222,7 @@ void RemoteCommand::on_item(const Value& item) {
   if (std::exchange(is_lost_, false)) listener_.on_found(where_.index);
   on_confirmed();
   if (const Value& ended = item["ended"]; !ended.is_null()) end_ = reported_end(ended);
-  read_until_ = std::max(read_until_, unsigned_in(item[reads_chunks_ ? "next" : "last"]));
+  read_until_ = std::max(read_until_, unsigned_in(item["next"]));
   listener_.on_output(where_.index, item);
 }
 
@@ -281,7 +232,7 @@ void RemoteCommand::on_result(Result<Value> result) {
   if (state_ == State::probing) return on_probe(result);
   if (state_ == State::starting) return on_start(result);
   if (result && timeouts_ > 0 && now() - called_at_ < pause_between_tries) --timeouts_;
-  if (result && reads_chunks_) {
+  if (result) {
     const std::uint64_t before = read_until_;
     on_item(*result);
     window_.note(*result, read_until_ - before, now() - called_at_);
@@ -320,9 +271,7 @@ void RemoteCommand::on_read_failed(const Error& error) {
   if (error.code() == Errc::not_found) return on_not_found(error);
   if (error.code() == Errc::forbidden)
     return end({.certainty = Certainty::unknown, .error = "outcome unknown: " + error.message()});
-  // A stream of lines shows no sign of life while its command is silent, except that it lasts.
-  if (!reads_chunks_ && now() - called_at_ > long_grace) unreachable_since_.reset();
-  if (reads_chunks_ && error.code() == Errc::timeout) timeouts_ = std::min(timeouts_ + 1, max_halvings);
+  if (error.code() == Errc::timeout) timeouts_ = std::min(timeouts_ + 1, max_halvings);
   on_unreachable(error);
 }
 

@@ -34,7 +34,7 @@ class RemoteCommand final : public MachineCall, private RpcCall {
   /// For a node that dials out, whose network often fails while the node and its command keep running.
   static constexpr std::chrono::minutes grace_for_dial_out{10};
 
-  /// `node` tells its id, its protocol level and how far its output was read.
+  /// `node` tells its id, and how far its output was read.
   RemoteCommand(CommandCalls& calls, Where where, const JobNode& node, RemoteCommandListener& listener);
   ~RemoteCommand() override;
 
@@ -60,8 +60,6 @@ class RemoteCommand final : public MachineCall, private RpcCall {
   void read_ahead();
   void repeat_stop();
   void schedule(State state, std::chrono::milliseconds pause, void (RemoteCommand::*step)());
-  void schedule_items();
-  void take_items();
   void on_result(Result<Value> result) override;
   void on_start(const Result<Value>& result);
   void on_item(const Value& item);
@@ -73,14 +71,11 @@ class RemoteCommand final : public MachineCall, private RpcCall {
   [[nodiscard]] std::chrono::milliseconds grace() const;
   [[nodiscard]] Instant now() const { return calls_.loop.clock().now(); }
   void end(CommandEnd end);
-  void items_ready() override { schedule_items(); }
   [[nodiscard]] std::string peer() const override { return "job " + where_.job; }
 
   CommandCalls& calls_;
   const Where where_;
   const std::string node_;
-  const bool reads_chunks_;  // else it follows a stream of lines
-  const bool reads_with_start_;
   RemoteCommandListener& listener_;
   ReadWindow window_;
   Value params_;  // of the start
@@ -89,17 +84,16 @@ class RemoteCommand final : public MachineCall, private RpcCall {
   bool is_calling_ = false;
   bool may_start_again_ = false;  // until the other node has confirmed that it has the command
   bool is_confirmed_ = false;
-  bool is_lost_, wants_stop_ = false, are_items_scheduled_ = false;
+  bool is_lost_, wants_stop_ = false;
   int starts_ = 0;
   unsigned timeouts_ = 0;     // of reads; each halves the size of the next ones, for a slow network
-  std::uint64_t read_until_;  // bytes or lines
+  std::uint64_t read_until_;  // bytes
   std::optional<CommandEnd> end_;
   Instant first_start_;
   Instant known_since_;  // no start was sent earlier
   Instant startable_until_ = Instant::max(), called_at_{};
   std::optional<Instant> unreachable_since_, reported_absence_, stop_sent_at_;
   Executor::TimerId timer_ = 0;
-  const std::shared_ptr<RemoteCommand*> self_;  // null after destruction: for posted jobs
 };
 
 }  // namespace p2p

@@ -23,8 +23,10 @@ struct RecordingCommand final : RemoteCommandListener {
 class RemoteCommandTest : public testing::Test {
  protected:
   RemoteCommandTest() {
+    const std::size_t room = std::exchange(listener_.free, 0);  // so that no read accompanies the start
     command_.start(Value{{"job", "job-1"}});
     node_.executor.run_ready();
+    listener_.free = room;
   }
 
   /// A stop that nobody waits for keeps itself alive until it ends.
@@ -68,8 +70,7 @@ class RemoteCommandTest : public testing::Test {
   Peers peers_{node_.executor, "node-1", {.rpc = &node_.rpc}};
   CommandCalls calls_{node_.executor, peers_, [this](const std::string&) { return is_up_; }, {}};
   RecordingCommand listener_;
-  RemoteCommand command_{
-      calls_, {"job-1", 0, FakeNode::request("a/b").caller}, {.id = "web-1", .protocol_level = 2}, listener_};
+  RemoteCommand command_{calls_, {"job-1", 0, FakeNode::request("a/b").caller}, {.id = "web-1"}, listener_};
 };
 
 TEST_F(RemoteCommandTest, is_read_from_where_the_last_read_ended) {
@@ -84,7 +85,7 @@ TEST_F(RemoteCommandTest, a_start_that_did_not_arrive_is_repeated) {
   lose_connection();
   respond_unknown(1h);
   node_.executor.advance(1s);
-  EXPECT_EQ(called(), "start_command read_command start_command ");
+  EXPECT_EQ(called(), "start_command read_command start_command read_command ");
   EXPECT_FALSE(listener_.end);
 }
 
@@ -129,6 +130,7 @@ TEST_F(RemoteCommandTest, without_room_it_only_shows_that_it_is_still_there) {
 }
 
 TEST_F(RemoteCommandTest, waits_for_a_node_that_is_not_known_again_after_a_restart) {
+  listener_.free = 0;
   const auto respond_no_node = [&] { respond(fail(Errc::node_not_found, "no node web-1 is known here")); };
   respond_no_node();
   EXPECT_FALSE(listener_.end);
@@ -148,20 +150,8 @@ TEST_F(RemoteCommandTest, an_error_before_the_start_is_final) {
   EXPECT_EQ(listener_.end.value_or(CommandEnd{}).error, "8 commands run already");
 }
 
-TEST_F(RemoteCommandTest, variables_are_not_sent_to_a_node_of_an_earlier_release) {
-  calls_.protocol_level = [](const std::string&) { return 2; };
-  RecordingCommand listener;
-  RemoteCommand command(calls_, {"job-2", 0, FakeNode::request("a/b").caller}, {.id = "web-1"}, listener);
-  command.start(Value{{"job", "job-2"}, {"env", Value{{"KEY", "secret"}}}});
-  node_.executor.run_ready();
-  EXPECT_EQ(called(), "start_command ") << "that of the other job";
-  const CommandEnd end = listener.end.value_or(CommandEnd{});
-  EXPECT_EQ(end.certainty, Certainty::not_run);
-  EXPECT_TRUE(end.error.contains("lacks --env")) << end.error;
-}
-
-TEST_F(RemoteCommandTest, a_node_that_cannot_mask_is_sent_nothing_of_a_job_with_stored_variables) {
-  calls_.protocol_level = [](const std::string&) { return 9; };
+TEST_F(RemoteCommandTest, a_node_whose_labels_are_unknown_is_sent_nothing_of_a_job_with_stored_variables) {
+  calls_.protocol_level = [](const std::string&) { return 1; };
   RecordingCommand listener;
   RemoteCommand command(calls_, {"job-2", 0, FakeNode::request("a/b").caller}, {.id = "web-1"}, listener);
   command.start(Value{{"job", "job-2"}, {"vars", Value::array({"KEY"})}});

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "jobs/planning/service_plan.hpp"
-#include "model/protocol_level.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -68,8 +67,7 @@ bool ServiceGuard::await(std::size_t index, const CommandEnd& end, Instant now) 
 MachineClaim ServiceGuard::claim(std::size_t index, const JobMachines& machines, bool insists) const {
   using enum MachineClaim::Kind;
   const JobNode& node = job_.nodes[index];
-  const auto reboot_kind = node.protocol_level >= readiness_level ? reboot : unasking_reboot;
-  return {node.id, traits_.reboots ? reboot_kind : restart, machines.dependants_of(node.id),
+  return {node.id, traits_.reboots ? reboot : restart, machines.dependants_of(node.id),
           node.status == JobNodeStatus::running, insists};
 }
 

@@ -145,10 +145,8 @@ Result<void> SharedJobs::withdraw_all(const std::string& leaving) {
   if (waiting.empty()) return {};
   withdraw_until_ = peers_.loop().clock().now() + time_for_removal;
   if (leaving_coordinator().empty()) store_.replace(withdrawal_record, leaving, [](bool) {});
-  return fail(
-      Errc::conflict, "the waiting job " + waiting + " has not moved to a remaining coordinator yet",
-      Value{{"reason", "jobs_moving"},
-            {"hint", "try again in a few seconds; if its coordinator runs release 1.2.0, cancel the job"}});
+  return fail(Errc::conflict, "the waiting job " + waiting + " has not moved to a remaining coordinator yet",
+              Value{{"reason", "jobs_moving"}, {"hint", "try again in a few seconds"}});
 }
 
 void SharedJobs::share(const JobRecord& job, JobText& record, const JobProgress& progress, Known known,

@@ -33,13 +33,10 @@ std::string wrong(const Value& body) {
   return request ? "accepted" : request.error().message();
 }
 
-TEST(JobKind, only_machines_that_accept_it_get_the_credential_of_the_user) {
+TEST(JobKind, machines_get_the_credential_of_the_user) {
   JobRecord job = job_on(1);
   job.by.credential = TokenOrigin{"eve", "0123456789"};
   const JobKind& kind = kind_of(job.spec);
-  job.nodes[0].protocol_level = 8;
-  EXPECT_EQ(kind.call_params(job, job.nodes[0]).find("credential"), nullptr);
-  job.nodes[0].protocol_level = 9;
   EXPECT_EQ(kind.call_params(job, job.nodes[0])["credential"]["subject"], Value("eve"));
 }
 

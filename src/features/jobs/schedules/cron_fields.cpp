@@ -58,8 +58,6 @@ bool add_cron_range(std::string_view item, const CronField& field, CronFields& f
   if (from != range) last = cron_value(range.substr(from.size() + 1), field);
   if (!step || !first || !last) return false;
   if (*first > *last) {
-    const bool ends_on_sunday = field.values == &CronFields::weekdays && *last == 0;
-    if (!ends_on_sunday) fields.is_extended = true;
     if (field.values == &CronFields::hours) fields.wraps_midnight = true;
     *last += field.period;
   }
@@ -89,7 +87,6 @@ bool add_cron_weekday_of_month(std::string_view item, const CronField& field, Cr
 
 bool add_cron_item(std::string_view item, const CronField& field, CronFields& fields) {
   if (add_cron_range(item, field, fields)) return true;
-  fields.is_extended = true;
   if (field.values == &CronFields::weekdays) return add_cron_weekday_of_month(item, field, fields);
   if (field.values != &CronFields::days || item != "l") return false;
   fields.has_last_day = true;

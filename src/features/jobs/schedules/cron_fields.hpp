@@ -21,7 +21,6 @@ struct CronFields {
   bool has_last_day = false;
   bool needs_both_days = false;  ///< otherwise either day field is enough
   bool wraps_midnight = false;   ///< as the hours `22-6` do
-  bool is_extended = false;      ///< it has `#`, `L` or a wrapping range, which release 1.3.0 cannot read
 
   /// invalid_params. The expression may never be due.
   [[nodiscard]] static Result<CronFields> parse(std::string_view text);

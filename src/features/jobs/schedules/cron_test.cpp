@@ -40,15 +40,7 @@ TEST(Cron, a_range_wraps_around_and_keeps_its_step) {
     for (const auto field : {&CronFields::minutes, &CronFields::hours, &CronFields::days, &CronFields::months,
                              &CronFields::weekdays})
       EXPECT_EQ(one.*field, other.*field) << wrapping;
-    EXPECT_TRUE(one.is_extended && !other.is_extended) << wrapping;
   }
-}
-
-TEST(Cron, knows_what_release_1_3_0_cannot_read) {
-  for (const char* text : {"0 0 L * *", "0 0 * * 1#1", "0 0 * * 1L", "0 23-0 * * *"})
-    EXPECT_TRUE(ScheduleSpec{text}.is_extended()) << text;
-  for (const char* text : {"@daily", "0 0 * jul fri-sun", "0 0 * * 7-0", "0 0 * * 0-7/2"})
-    EXPECT_FALSE(ScheduleSpec{text}.is_extended()) << text;
 }
 
 TEST(Cron, refuses_misplaced_counts) {

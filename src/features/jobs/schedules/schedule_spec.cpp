@@ -51,6 +51,4 @@ std::vector<std::string> ScheduleSpec::doubts() const {
   return fields ? cron_doubts(*fields) : std::vector<std::string>();
 }
 
-bool ScheduleSpec::is_extended() const { return CronFields::parse(cron).value_or(CronFields()).is_extended; }
-
 }  // namespace p2p

@@ -25,8 +25,6 @@ struct ScheduleSpec {
   [[nodiscard]] std::string in_words() const;
   /// See `cron_doubts`.
   [[nodiscard]] std::vector<std::string> doubts() const;
-  /// Whether release 1.3.0 cannot read the expression.
-  [[nodiscard]] bool is_extended() const;
 
   bool operator==(const ScheduleSpec&) const = default;
   static const DocumentType document;

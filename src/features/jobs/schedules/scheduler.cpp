@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/files/disk_wait.hpp"
+#include "base/time/calendar_time.hpp"
 #include "fleet/table_preview.hpp"
 #include "jobs/cluster_files.hpp"
 #include "jobs/output/job_output_rows.hpp"
@@ -304,7 +305,7 @@ bool Scheduler::follow(const std::string& name, const ScheduleState& state, Sche
   const auto take = [&](const JobSummary& job) {
     const std::string& id = job.id;
     const std::int64_t delay =
-        WallTime::clock::to_time_t(parse_wall_time(job.started_at).value_or(WallTime())) - run.decided;
+        WallTime::clock::to_time_t(read_rfc3339(job.started_at).value_or(WallTime())) - run.decided;
     if (run.job.empty() && is_job_of_schedule(job, name) && delay >= 0 && delay < max_seconds_to_submit &&
         std::ranges::count(state.runs, id, &ScheduledRun::job) == 0)
       run.job = id;  // its coordinator stopped before it had recorded the id
@@ -381,7 +382,7 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
     return Result<void>();
   };
   if (preview) {
-    const Result<ScheduleTable> next = preview_edit(table_, schedule_table_spec, edit, is_paused);
+    const Result<ScheduleTable> next = preview_edit(table_, schedule_table_spec, edit);
     if (!next) return done(fail(next.error()));
     const auto effects = [&](const ScheduleTable& table) {
       return pause_effects(status_of(table, name, schedules->at(name)), schedule_state_in(table, name));
@@ -389,17 +390,14 @@ void Scheduler::set_paused(const std::string& name, bool is_paused, const std::s
     preview->compare("runbook " + name, effects(table_.snapshot()), effects(*next));
     return done(status_of(*next, name, schedules->at(name)));
   }
-  table_.propose(
-      edit,
-      [this, name, spec = schedules->at(name),
-       done = std::move(done)](const Result<Confirmations>& copies) mutable {
-        if (!copies) return done(fail(copies.error()));
-        ScheduleStatus status = describe(name, spec);
-        status.is_changed = true;
-        status.copies = *copies;
-        done(status);
-      },
-      /*is_urgent=*/is_paused);
+  table_.propose(edit, [this, name, spec = schedules->at(name),
+                        done = std::move(done)](const Result<Confirmations>& copies) mutable {
+    if (!copies) return done(fail(copies.error()));
+    ScheduleStatus status = describe(name, spec);
+    status.is_changed = true;
+    status.copies = *copies;
+    done(status);
+  });
 }
 
 Result<std::string> Scheduler::paused_by(const std::string& name) {

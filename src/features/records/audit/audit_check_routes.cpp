@@ -68,13 +68,7 @@ void acknowledge_audit(AuditChecks& checks,
        .purpose = "audit acknowledge"},
       [node, change, done](const Result<Value>& response) {
         if (response) return done(from_response<AcknowledgedFaults>(*response));
-        if (response.error().code() != Errc::not_found) return change.done(fail(response.error()));
-        if (change.call().is_dry_run)
-          return change.done(
-              fail(Errc::conflict,
-                   "dry_run: " + node + " runs an earlier release, which lacks it; nothing was changed"));
-        change.done(
-            fail(Errc::unavailable, node + ": its release cannot acknowledge gaps; upgrade it first"));
+        change.done(fail(response.error()));
       });
 }
 

@@ -26,11 +26,11 @@ std::string unchecked_text(const AuditTestimony& testimony) {
         "records deleted from the end of the log could go unnoticed; verify again when it responds",
         fmt::join(testimony.unreachable, ", "));
   if (!testimony.witnesses.empty()) return {};
-  return testimony.has_other_nodes ? "the other nodes are off or run an earlier release, so none keeps the "
-                                     "hash of this log's latest record, and records deleted from the log's "
-                                     "end would go unnoticed; start or upgrade another node"
-                                   : "there is no other node to keep the hash of this log's latest record, "
-                                     "so records deleted from its end would go unnoticed";
+  return testimony.has_other_nodes
+             ? "the other nodes are off, so none keeps the hash of this log's latest record, and records "
+               "deleted from the log's end would go unnoticed; start another node"
+             : "there is no other node to keep the hash of this log's latest record, "
+               "so records deleted from its end would go unnoticed";
 }
 
 AuditCoverage coverage_of(const AuditTestimony& testimony) {

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include "base/text/lower_case.hpp"
-#include "model/protocol_level.hpp"
 #include "model/rights.hpp"
 #include "records/audit/audit_match.hpp"
 #include "records/audit/issued_tokens.hpp"
@@ -170,7 +169,7 @@ Value retired_members(Array rows, const NodeFilter& nodes, const std::string& si
   return {{"retired", std::move(rows)}, {"retired_total", total}};
 }
 
-/// The parameters of system.read_audit. Earlier releases refuse those that they do not know, so only the needed ones are sent.
+/// The parameters of system.read_audit.
 Value audit_filters(const Query& query, const AuditPeriod& period) {
   Value params{{"text", query.get("q")}};
   for (const char* name : {"user", "about"})
@@ -183,28 +182,6 @@ Value audit_filters(const Query& query, const AuditPeriod& period) {
   if (records.size() == 1 && records[0].is_of_command == nullptr)
     return params.set("action", records[0].action);
   return params.set(records.empty() ? "action" : "command", query.get("action"));
-}
-
-/// Replaces the errors with which earlier releases refuse these filters.
-void explain_older_nodes(const ClusterView& machines, const Value& filters, Value& response) {
-  std::vector<std::string_view> lacking;
-  for (const auto& [name, text] :
-       {std::pair{"until", "until"}, {"about", "about"}, {"command", "this command's name as the action"}})
-    if (filters.find(name) != nullptr) lacking.emplace_back(text);
-  if (lacking.empty()) return;
-  Array accounts = std::as_const(response)["nodes"].as_array();
-  for (Value& account : accounts) {
-    const Value& old = account;
-    const ClusterMember* const machine = machines.find(old["node_id"].as_string());
-    if (machine == nullptr || machine->is_self || !machine->is_living() || machine->level() >= teams_level ||
-        !old["error"].is_object())
-      continue;
-    Value error = old["error"];
-    error.set("message", fmt::format("it runs an earlier release, which cannot filter by {}; upgrade it",
-                                     fmt::join(lacking, " or ")));
-    account.set("error", std::move(error));
-  }
-  response.set("nodes", std::move(accounts));
 }
 
 /// Recorded once, here, and not on each node that is read, nor for each further page or look.
@@ -225,9 +202,7 @@ void cluster_audit(const RetiredMachines& retired, ApiContext& api, const Reques
   if (!period) return respond_error(api, request, exchange, period.error());
   page->params = audit_filters(*query, *period);
   page->further_members = retired_members(retired(), *nodes, period->since);
-  page->amend = [machines = api.node.peers().machines(), filters = page->params,
-                 warnings = unknown_action_warnings(api, *query)](Value& response) {
-    explain_older_nodes(*machines, filters, response);
+  page->amend = [warnings = unknown_action_warnings(api, *query)](Value& response) {
     response.set("warnings", std::as_const(response)["audit"].size() == 0 ? warnings : Array());
   };
   const bool is_first_page = page->position.empty();

@@ -20,7 +20,7 @@ constexpr Backoff<std::chrono::seconds> retries{std::chrono::seconds(5), std::ch
 
 bool is_coordinator_member(const ClusterMember& member) { return member.role() == "coordinator"; }
 
-/// Coordinators come first. Nodes of earlier releases come last, since they will refuse.
+/// Coordinators come first.
 std::vector<const ClusterMember*> rank_witnesses(const ClusterView& view, const std::vector<Digest>& hashes,
                                                  const std::string& node_id) {
   std::vector<std::tuple<bool, bool, Digest, const ClusterMember*>> order;
@@ -28,9 +28,7 @@ std::vector<const ClusterMember*> rank_witnesses(const ClusterView& view, const 
   for (std::size_t i = 0; i < hashes.size(); ++i) {
     const ClusterMember& member = view.members()[i];
     if (member.id == node_id || !member.is_node() || member.is_dropped) continue;
-    const std::string_view level = member.tag("proto_level");
-    order.emplace_back(!is_coordinator_member(member),
-                       member.is_ephemeral || member.dials_out() || level.empty() || level == "2", hashes[i],
+    order.emplace_back(!is_coordinator_member(member), member.is_ephemeral || member.dials_out(), hashes[i],
                        &member);
   }
   std::ranges::sort(order);

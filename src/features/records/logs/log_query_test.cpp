@@ -133,6 +133,7 @@ TEST(LogQuery, an_invalid_parameter_is_named) {
 }
 
 TEST(Rfc3339, is_read_strictly) {
+  EXPECT_EQ(rfc3339(*read_rfc3339("2024-02-29T23:59:60.001Z")), "2024-03-01T00:00:00.001Z");
   EXPECT_EQ(rfc3339(*read_rfc3339("2026-11-22T05:52:35.637Z")), "2026-11-22T05:52:35.637Z");
   EXPECT_EQ(rfc3339(*read_rfc3339("2026-01-01T00:30:00+01:00")), "2025-12-31T23:30:00.000Z");
   EXPECT_EQ(rfc3339(*read_rfc3339("2026-01-01T00:30:00.123456789-00:30")), "2026-01-01T01:00:00.123Z");

@@ -4,7 +4,7 @@
 
 #include "base/json/json.hpp"
 #include "gossip/aes_gcm.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/value_text.hpp"
 
 namespace p2p {
@@ -54,7 +54,7 @@ Error unclaimed_key(const Error& cause) {
 bool KeyClient::has_earlier_writer() const {
   const ClusterViewPtr view = node_.peers.members();
   const auto is_earlier = [](const ClusterMember& member) {
-    return member.is_node() && member.level() < safe_defaults_level;
+    return member.is_node() && is_previous_release(member.level());
   };
   const std::vector<std::string>& coordinators = node_.leadership.coordinators();
   if (node_.leadership.check_may_write()) return false;

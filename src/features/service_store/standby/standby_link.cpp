@@ -1,6 +1,7 @@
 #include "service_store/standby/standby_link.hpp"
 
-#include "model/protocol_level.hpp"
+#include "base/time/calendar_time.hpp"
+#include "model/previous_release.hpp"
 #include "model/value_text.hpp"
 #include "service_store/standby/standby_protocol.hpp"
 
@@ -25,7 +26,7 @@ StandbyLink::StandbyLink(ClusterContext& node, const StoreFiles& files, StoreDat
   const Result<Secret> saved = node.state.read(handover_file);
   if (!saved) return;
   std::chrono::nanoseconds left = handover_time;
-  if (const auto until = parse_wall_time(std::string(saved->reveal())))
+  if (const auto until = read_rfc3339(std::string(saved->reveal())))
     left = std::min<std::chrono::nanoseconds>(left, *until - node.clock.wall());
   promised_until_ = node.clock.now() + left;
 }
@@ -37,7 +38,7 @@ std::string StandbyLink::standby() const {
   if (others.empty()) return {};
   const ClusterViewPtr view = node_.peers.members();
   const ClusterMember* const member = view->find(others.front());
-  if (member != nullptr && member->is_node() && member->level() < safe_defaults_level) return {};
+  if (member != nullptr && member->is_node() && is_previous_release(member->level())) return {};
   return others.front();
 }
 

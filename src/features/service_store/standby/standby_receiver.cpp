@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "model/method_path.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "model/value_text.hpp"
 #include "service_store/standby/standby_protocol.hpp"
 
@@ -121,7 +121,7 @@ std::string StandbyReceiver::why_writes_may_be_lost() const {
   }
   const ClusterViewPtr view = node_.peers.members();
   if (const ClusterMember* const member = view->find(writer);
-      member != nullptr && member->is_node() && member->level() < safe_defaults_level)
+      member != nullptr && member->is_node() && is_previous_release(member->level()))
     return writer + " runs an earlier release, which confirms writes before its standby has them";
   std::string why = fmt::format(
       "{0} has not handed over, and it cannot tell whether {0} has failed or has continued alone behind a "

@@ -166,6 +166,7 @@ std::vector<ClusterMember> GossipLoop::view_members() {
     member.status_since = instant(known.changed);
     member.last_seen = instant(last_seen(known));
     member.is_self = known.info->name == settings_.node_id;
+    shut_out_if_too_old(member);
   }
   return members;
 }

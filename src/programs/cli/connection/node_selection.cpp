@@ -15,7 +15,7 @@
 #include "cli/output/cells.hpp"
 #include "cli/output/lists.hpp"
 #include "fleet/broadcast.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 #include "service_layer/status/problem_texts.hpp"
 
 namespace p2p {
@@ -31,32 +31,11 @@ Result<NodeRows> fetch_node_rows(P2PClient& client) {
   return fail(document.error());
 }
 
-bool is_older_node(const NodeRows& rows) {
-  return std::ranges::any_of(
-      rows, [](const NodeRow& row) { return row.is_self && row.level() < selector_ranges_level; });
-}
-
 std::vector<std::string> matching_ids(const NodeSelector& select, const NodeRows& rows) {
   std::vector<std::string> ids;
   for (const NodeRow& row : rows)
     if (select.matches(row)) ids.push_back(cell_text(row.id));
   return ids;
-}
-
-Result<void> check_older_node(const NodeSelector& select, const NodeRows& rows, const P2PClient& client) {
-  if (!is_older_node(rows)) return {};
-  const std::vector<std::string> meant = matching_ids(select.resolved(rows), rows);
-  if (meant == matching_ids(select, rows)) return {};
-  return fail(
-      Errc::invalid_params,
-      fmt::format("--node: {} runs an older release, which does not understand ranges, upper case or "
-                  "host names",
-                  client.address()),
-      Value{{"hint",
-             meant.empty()
-                 ? std::string(
-                       "upgrade that node, or give --node only lower-case node ids and globs such as 'web-*'")
-                 : fmt::format("upgrade that node, or write --node {}", fmt::join(meant, ","))}});
 }
 
 bool is_exclusion(const NodeSelector::Unmatched& entry) { return entry.term.starts_with('!'); }
@@ -69,7 +48,7 @@ std::string unmatched_text(const NodeSelector::Unmatched& entry) {
 
 /// A node of 1.5.0 would act on the machines that the user meant to exclude.
 Result<void> check_exclusions_for_older_node(const NodeSelector& select, const NodeRows& rows) {
-  const auto is_older = [](const NodeRow& row) { return row.is_self && row.level() < safe_defaults_level; };
+  const auto is_older = [](const NodeRow& row) { return row.is_self && is_previous_release(row.level()); };
   return std::ranges::any_of(rows, is_older) ? check_exclusions(select, rows) : Result<void>();
 }
 
@@ -121,12 +100,7 @@ Result<void> check_labels_and_facts(const Invocation& args, CliContext& cli, P2P
   if (error.code() == Errc::forbidden && !args.has("where")) return {};
   if (error.detail()["reason"] == Value("unmatched_exclusion")) return {};  // the request itself decides
   if (error.code() != Errc::invalid_request) return fail(error);
-  if (!error.message().starts_with("unknown query parameter"))
-    return fail(Errc::invalid_params, error.message(), error.detail());
-  return fail(Errc::invalid_params,
-              fmt::format("--{}: {} runs an older release, which does not have this selector",
-                          args.has("label") ? "label" : "where", client.address()),
-              Value{{"hint", "upgrade that node, or connect to another one with --coord"}});
+  return fail(Errc::invalid_params, error.message(), error.detail());
 }
 
 Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSession& session,
@@ -146,7 +120,6 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
   if (!rows) return fail(rows.error());
   if (rows->empty()) return {};
   if (auto valid = check_exclusions_for_older_node(*select, *rows); !valid) return valid;
-  if (auto understood = check_older_node(*select, *rows, session.client()); !understood) return understood;
   std::vector<NodeSelector::Unmatched> unmatched = select->unmatched(*rows);
   const auto is_unknown_name = [](const NodeSelector::Unmatched& entry) {
     return !is_exclusion(entry) && !is_pattern(entry.term);
@@ -167,43 +140,10 @@ Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSessio
   return {};
 }
 
-Result<void> check_selector_support(const Invocation& args, P2PClient& client) {
-  const Result<NodeSelector> select = names_and_tags(args);
-  if (!select) return fail(select.error());
-  const auto may_be_misread = [](const std::string& term) {
-    return term.find_first_of("[.") != term.npos || term != lower_case(term);
-  };
-  if (std::ranges::none_of(select->nodes, may_be_misread)) return {};
-  const Result<NodeRows> rows = fetch_node_rows(client);
-  if (!rows) return fail(rows.error());
-  return rows->empty() ? Result<void>() : check_older_node(*select, *rows, client);
-}
-
-Result<std::vector<std::string>> select_machines(const Invocation& args, CliContext& cli, P2PClient& client,
-                                                 Value& body) {
+void select_machines(const Invocation& args, Value& body) {
   Value select = selectors_of(args);
   if (select.size() == 0) select.set("nodes", Value::array({"*"}));
-  body.set("select", std::move(select));
-  const Result<NodeRows> rows = fetch_node_rows(client);
-  if (!rows) return fail(rows.error());
-  std::vector<std::string> live, off;
-  if (rows->empty() || !is_older_node(*rows)) {
-    body.set("include_left", true).set("skip_off", true);
-    return off;
-  }
-  Result<BroadcastOptions> options = BroadcastOptions::read(body);
-  if (!options) return fail(options.error());
-  options->include_left = true;
-  const ChosenNodes chosen = choose_nodes(*options, *rows, {});
-  if (chosen.off.empty()) return off;
-  for (const FanOutRow& row : chosen.off) {
-    off.push_back(row.node);
-    if (row.error) cli.terminal.err("not included: " + escape_control(row.error->message()) + '\n');
-  }
-  std::ranges::copy_if(chosen.ids, std::back_inserter(live),
-                       [&](const std::string& id) { return std::ranges::find(off, id) == off.end(); });
-  select_nodes(body, live.empty() ? std::vector<std::string>{"!*"} : live);
-  return off;
+  body.set("select", std::move(select)).set("include_left", true).set("skip_off", true);
 }
 
 Value parse_amount(const std::string& text) {

@@ -28,20 +28,13 @@ enum class UnknownNodes {
 [[nodiscard]] Result<void> check_selection(const Invocation& args, CliContext& cli, NodeSession& session,
                                            UnknownNodes unknown = UnknownNodes::refuse);
 
-/// invalid_params for an invalid range, and when the connected node is of a release that would select other nodes than
-/// those meant. Sends a request only for selectors that such a node may misread. check_selection includes this.
-[[nodiscard]] Result<void> check_selector_support(const Invocation& args, P2PClient& client);
-
-/// For --label and --where: invalid_params when the connected node is of a release without them, or a condition is invalid.
+/// For --label and --where: invalid_params if a condition is invalid.
 /// Warns, also with --quiet, about the machines that --where leaves out because they lack a fact, and about stale facts.
 [[nodiscard]] Result<void> check_labels_and_facts(const Invocation& args, CliContext& cli, P2PClient& client);
 
 /// Sets the selectors of a broadcast so that it accounts for every selected machine, this one included; without selectors
 /// for all. A machine that is off gets a row, but no place in a batch, and does not count as a failure.
-///
-/// An older node cannot do that. Then only the live nodes are selected, and the others are named on stderr and returned.
-[[nodiscard]] Result<std::vector<std::string>> select_machines(const Invocation& args, CliContext& cli,
-                                                               P2PClient& client, Value& body);
+void select_machines(const Invocation& args, Value& body);
 
 /// The member `select`: --node, --label, --where and the others. An empty object without any.
 [[nodiscard]] Value selectors_of(const Invocation& args);

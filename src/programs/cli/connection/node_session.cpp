@@ -258,8 +258,7 @@ Result<std::unique_ptr<NodeSession>> NodeSession::open(const Invocation& args, C
                                                        bool limited) {
   auto session = open_unchecked(args, cli, limited);
   if (!session || (args.command->option_sets & selector_options) == 0) return session;
-  if (auto supported = check_selector_support(args, (*session)->client()); !supported)
-    return fail(supported.error());
+  if (auto valid = names_and_tags(args); !valid) return fail(valid.error());
   if (auto known = check_labels_and_facts(args, cli, (*session)->client()); !known)
     return fail(known.error());
   return session;

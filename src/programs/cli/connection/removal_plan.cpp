@@ -51,11 +51,10 @@ Result<Value> show_removal_plan(CliContext& cli, NodeSession& session, const Arr
   Result<Value> plan = session.client().post("/admin/removal-plan", Value{{"nodes", nodes}});
   if (!plan) {
     const Errc code = plan.error().code();
-    if (code != Errc::not_found && code != Errc::forbidden) return plan;
-    cli.terminal.err("cannot check which hubs and audit records would leave the cluster: " +
-                     (code == Errc::not_found ? session.address() + " runs an earlier release"
-                                              : "that requires the admin role and the scope admin:nodes") +
-                     '\n');
+    if (code != Errc::forbidden) return plan;
+    cli.terminal.err(
+        "cannot check which hubs and audit records would leave the cluster: that requires the admin role and "
+        "the scope admin:nodes\n");
     return Value();
   }
   Value lines = std::as_const(*plan)["warnings"];

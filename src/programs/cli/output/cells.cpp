@@ -1,12 +1,15 @@
 #include "cli/output/cells.hpp"
 
 #include <algorithm>
+#include <clocale>
 #include <cmath>
+#include <cwchar>
 
 #include <fmt/format.h>
 
 #include "base/json/json.hpp"
 #include "base/log/log.hpp"
+#include "base/text/utf8.hpp"
 #include "base/time/units.hpp"
 
 namespace p2p {
@@ -17,6 +20,22 @@ using Span = std::chrono::milliseconds;
 std::optional<double> number_of(const Value& value) {
   if (value.kind() != Value::Kind::integer && value.kind() != Value::Kind::real) return std::nullopt;
   return value.as_double();
+}
+
+/// Removes the first character, and returns its columns in a terminal. One for what the C library does not know.
+std::size_t take_columns(std::string_view& text) {
+  const std::string_view bytes = text.substr(0, std::max<std::size_t>(1, utf8_length(text)));
+  text.remove_prefix(bytes.size());
+  if (bytes.size() == 1) return 1;
+  static const locale_t utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  const locale_t before = ::uselocale(utf8);
+  wchar_t code = L'?';
+  std::mbstate_t state{};
+  std::mbrtowc(&code, bytes.data(), bytes.size(),
+               &state);  // NOLINT(concurrency-mt-unsafe): it has its own state
+  const int columns = ::wcwidth(code);
+  ::uselocale(before);
+  return columns < 0 ? 1 : static_cast<std::size_t>(columns);
 }
 
 }  // namespace
@@ -91,17 +110,18 @@ std::string quantity(std::size_t count, std::string_view noun) {
 }
 
 std::size_t text_width(std::string_view text) {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(text, [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
+  std::size_t width = 0;
+  while (!text.empty()) width += take_columns(text);
+  return width;
 }
 
 std::string cut_to(std::string_view text, std::size_t width) {
   if (text_width(text) <= width) return std::string(text);
-  const std::size_t kept = width > 3 ? width - 3 : 0;
-  std::size_t at = 0;
-  for (std::size_t seen = 0; at < text.size(); ++at)
-    if ((static_cast<unsigned char>(text[at]) & 0xC0) != 0x80 && seen++ == kept) break;
-  return std::string(text.substr(0, at)) + std::string("...").substr(0, std::min<std::size_t>(3, width));
+  const std::size_t dots = std::min<std::size_t>(3, width);
+  std::size_t kept = 0, columns = dots;
+  for (std::string_view rest = text; (columns += take_columns(rest)) <= width;)
+    kept = text.size() - rest.size();
+  return std::string(text.substr(0, kept)).append(dots, '.');
 }
 
 std::vector<std::string_view> split_text(std::string_view text, char separator) {

@@ -44,9 +44,9 @@ enum class Cell {
 [[nodiscard]] std::string text_of_bytes(double bytes);                         ///< "512 B", "1.5 GiB"
 [[nodiscard]] std::string quantity(std::size_t count, std::string_view noun);  ///< "1 node", "3 nodes"
 
-/// The number of characters (UTF-8 code points); each is taken as one column wide.
+/// The columns that the text takes in a terminal.
 [[nodiscard]] std::size_t text_width(std::string_view text);
-/// Cut to `width` characters; ends with ... when something was cut.
+/// Cut to `width` columns; ends with ... when something was cut.
 [[nodiscard]] std::string cut_to(std::string_view text, std::size_t width);
 
 /// The parts of `text` between separators, as views into it. A separator at the end adds no empty part.

@@ -96,13 +96,13 @@ TEST(Cells, members_are_found_along_a_path) {
   EXPECT_EQ(member_at(row, ""), row);
 }
 
-TEST(Cells, timestamps_are_parsed_strictly) {
-  EXPECT_EQ(rfc3339(*parse_wall_time("2024-02-29T23:59:60.001Z")), "2024-03-01T00:00:00.001Z");
-  EXPECT_EQ(rfc3339(*parse_wall_time("2026-11-22T12:00:00Z")), "2026-11-22T12:00:00.000Z");
-  for (const char* invalid :
-       {"", "2026-11-22", "2026-13-22T12:00:00Z", "2026-02-30T12:00:00Z", "2026-11-22T24:00:00Z",
-        "2026-11-22T12:00:00+01:00", "2026-11-22T12:00:00Zx", "2026-11-22T12:00:00.1Z"})
-    EXPECT_FALSE(parse_wall_time(invalid)) << invalid;
+TEST(Cells, wide_characters_take_two_columns_and_combining_ones_none) {
+  EXPECT_EQ(text_width("数据库"), 6U);
+  EXPECT_EQ(text_width("ok 🚀"), 5U);
+  EXPECT_EQ(text_width("e\u0301"), 1U);
+  EXPECT_EQ(text_width("\xFF\xC3"), 2U);
+  EXPECT_EQ(cut_to("数据库服务", 8), "数据...");
+  EXPECT_EQ(cut_to("数据库服务", 10), "数据库服务");
 }
 
 }  // namespace

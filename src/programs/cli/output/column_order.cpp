@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/lower_case.hpp"
+#include "base/time/calendar_time.hpp"
 
 namespace p2p {
 namespace {
@@ -25,7 +26,7 @@ std::string with_padded_numbers(std::string_view text) {
 Value sort_value(const Column& column, const Value& row) {
   const Value& value = member_at(row, column.member);
   if (column.cell == Cell::ago || column.cell == Cell::age) {
-    const auto time = parse_wall_time(string_or_empty(value));
+    const auto time = read_rfc3339(string_or_empty(value));
     if (!time) return {};
     return -std::chrono::duration_cast<std::chrono::milliseconds>(time->time_since_epoch()).count();
   }

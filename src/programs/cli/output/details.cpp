@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/time/calendar_time.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {
@@ -18,7 +19,7 @@ bool is_flat(const Value& value) {
 std::string flat_text(const std::string& name, const Value& value, WallTime now, const Terminal& terminal) {
   if (!value.is_array()) {
     std::string text = cell_text(value);
-    if (const auto time = value.is_string() ? parse_wall_time(value.as_string()) : std::nullopt)
+    if (const auto time = value.is_string() ? read_rfc3339(value.as_string()) : std::nullopt)
       text +=
           "   (" +
           (*time > now + std::chrono::seconds(1)

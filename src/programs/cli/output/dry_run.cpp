@@ -8,12 +8,6 @@
 namespace p2p {
 namespace {
 
-Error too_old_for_dry_run() {
-  return {Errc::conflict,
-          "--dry-run: the node or the writer runs an earlier release, which lacks it; nothing was changed",
-          Value{{"hint", "upgrade the coordinators and this node"}}};
-}
-
 /// As JSON, so that "false" differs from false and no character acts on the terminal.
 std::string difference_value(const Value& row, const char* side) {
   const Value& value = row[side];
@@ -34,12 +28,6 @@ std::string failing_nodes_text(const Value& rows) {
 
 }  // namespace
 
-/// Earlier releases have no code for this, and their texts no longer change.
-bool is_too_old_for_dry_run(const Error& error) {
-  return error.message().starts_with("unknown query parameter") ||
-         error.message().starts_with("dry_run: the writer");
-}
-
 std::string dry_run_target(const std::string& target) {
   return target + (target.contains('?') ? '&' : '?') + "dry_run=true";
 }
@@ -59,10 +47,9 @@ std::string differences_text(const Value& response) {
 }
 
 Result<int> report_dry_run(CliContext& cli, const Result<Value>& response) {
-  if (!response)
-    return fail(is_too_old_for_dry_run(response.error()) ? too_old_for_dry_run() : response.error());
+  if (!response) return fail(response.error());
   if (!(*response)["changes"].is_array())
-    return fail(too_old_for_dry_run());  // it has only checked the change
+    return fail(Errc::parse_error, "--dry-run: the node's response has no list of changes");
   const Value &warnings = (*response)["warnings"], &rows = (*response)["results"];
   for (std::size_t i = 0; i < warnings.size(); ++i)
     cli.terminal.err("warning: " + cell_text(warnings[i]) + '\n');

@@ -16,9 +16,6 @@ inline constexpr Option dry_run_option{.names = "--dry-run",
 /// Adds the query parameter to a path, which may have others.
 [[nodiscard]] std::string dry_run_target(const std::string& target);
 
-/// Whether the node or the writer has refused a dry run because of its release.
-[[nodiscard]] bool is_too_old_for_dry_run(const Error& error);
-
 /// A heading for each object in the response's `changes`, and a line for each member. Empty if there are none.
 [[nodiscard]] std::string differences_text(const Value& response);
 

@@ -19,18 +19,12 @@ TEST(DryRun, the_parameter_is_added_to_those_that_a_target_has) {
   EXPECT_EQ(dry_run_target("/stores/a?key=k"), "/stores/a?key=k&dry_run=true");
 }
 
-TEST(DryRun, an_earlier_release_is_never_reported_as_having_no_differences) {
+TEST(DryRun, a_response_without_changes_is_never_reported_as_having_no_differences) {
   test::KeptTerminal terminal;
   const SystemClock clock;
   const ClientEnvironment environment;
   CliContext cli{terminal, environment, clock};
-  for (const Result<Value>& response :
-       {Result<Value>(fail(Errc::invalid_request, "unknown query parameter dry_run")),
-        Result<Value>(test::document(R"({"name": "eve", "dry_run": true})"))}) {
-    const Result<int> end = report_dry_run(cli, response);
-    ASSERT_FALSE(end);
-    EXPECT_TRUE(end.error().message().ends_with("earlier release, which lacks it; nothing was changed"));
-  }
+  EXPECT_FALSE(report_dry_run(cli, test::document(R"({"name": "eve", "dry_run": true})")));
   EXPECT_EQ(terminal.out_text, "");
   EXPECT_EQ(report_dry_run(cli, test::document(R"({"changes": []})")).value_or(-1), 0);
   EXPECT_EQ(terminal.out_text, "no differences\ndry run: nothing was changed\n");

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text/readable_output.hpp"
+#include "base/time/calendar_time.hpp"
 #include "cli/output/cells.hpp"
 
 namespace p2p {
@@ -45,14 +46,14 @@ bool is_standard_field(std::string_view name) {
 }  // namespace
 
 std::string local_time_text(const Value& timestamp) {
-  const auto time = timestamp.is_string() ? parse_wall_time(timestamp.as_string()) : std::nullopt;
+  const auto time = timestamp.is_string() ? read_rfc3339(timestamp.as_string()) : std::nullopt;
   if (!time) return "--:--:--";
   const std::tm parts = local_time(*time);
   return fmt::format("{:02}:{:02}:{:02}", parts.tm_hour, parts.tm_min, parts.tm_sec);
 }
 
 std::string local_day_and_time_text(const Value& timestamp, WallTime now) {
-  const auto time = timestamp.is_string() ? parse_wall_time(timestamp.as_string()) : std::nullopt;
+  const auto time = timestamp.is_string() ? read_rfc3339(timestamp.as_string()) : std::nullopt;
   std::string text = local_time_text(timestamp);
   if (!time) return text;
   const std::tm then = local_time(*time), today = local_time(now);

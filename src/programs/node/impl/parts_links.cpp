@@ -177,12 +177,7 @@ void P2PAdminSystem::Parts::make_links() {
                  std::array{random.next(), random.next()});
   runner->set_remote_router(&*router);
   peer_usage.emplace(clock, [this](const std::string& of, std::function<void(const Result<Value>&)> done) {
-    peers->call_as_node({of, "get_activity"},
-                        [this, of, done = std::move(done)](const Result<Value>& load) mutable {
-                          const bool is_older_node = !load && load.error().code() == Errc::method_not_found;
-                          if (!is_older_node) return done(load);
-                          peers->call_as_node({of, "get_system_metrics"}, std::move(done));
-                        });
+    peers->call_as_node({of, "get_activity"}, std::move(done));
   });
   api.prove_identity = std::bind_front(&Parts::prove_identity, this);
   context->add_routes({{.verb = "GET",

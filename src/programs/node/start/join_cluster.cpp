@@ -338,9 +338,7 @@ Result<std::optional<Endpoint>> join_cluster(const JoinOrder& order, const State
             .with("hint", "each coordinator needs a token of its own: p2p_admin token join --coordinator"));
   if (!response) return fail(response.error());
   if (order.coordinator_port && !response->document["ca_key"].is_string())
-    return not_saved(
-        {Errc::unavailable,
-         "the coordinator runs an earlier release, which admits no second coordinator; upgrade it"});
+    return not_saved({Errc::unavailable, "the coordinator has not sent the key of the cluster's CA"});
   const Result<JoinedCluster> joined = read_joined_cluster(response->document, *token);
   if (!joined) return fail(joined.error());
   const std::string certificate = string_or_empty(response->document["certificate"]);

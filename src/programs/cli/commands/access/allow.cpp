@@ -79,10 +79,6 @@ Result<int> add_rule(const Invocation& args, CliContext& cli) {
   if (auto agreed = args.has("dry-run") ? Result<void>() : confirm(args, cli, **session, what); !agreed)
     return fail(agreed.error());
   const Result<Value> response = (*session)->client().post("/admin/rules", *body);
-  if (!response && response.error().code() == Errc::invalid_request && args.has("expires"))
-    return fail(
-        Error(response.error())
-            .with("hint", "no rule was added; --expires requires a coordinator newer than release 1.2.0"));
   if (!response) return fail(response.error());
   const Value& rule = (*response)["rule"];
   print_rule_warnings(cli, rule, "");
@@ -114,8 +110,7 @@ Result<Value> fetch_rules(const Invocation& args, P2PClient& client, bool only_c
   }
   if (!only_counts) return client.get(query.text());
   const Result<Value> counted = client.get(QueryBuilder(query).add("counts", "1").text());
-  if (!counted)  // release 1.2.0 does not know the parameter
-    return counted.error().code() == Errc::invalid_request ? client.get(query.text()) : counted;
+  if (!counted) return counted;
   Value rules = (*counted)["rules"];
   for (Value& rule : rules.make_array()) rule.set("machines", rule["machine_count"]);
   return Value{{"rules", std::move(rules)}};

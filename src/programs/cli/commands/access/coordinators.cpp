@@ -18,7 +18,7 @@
 #include "cli/output/lists.hpp"
 #include "cli/output/one_row.hpp"
 #include "cli/output/quorum_text.hpp"
-#include "model/protocol_level.hpp"
+#include "model/previous_release.hpp"
 
 namespace p2p {
 namespace {
@@ -59,9 +59,6 @@ constexpr ListLayout coordinator_list{"coordinators",        "coordinators", coo
 
 Result<Value> fetch_coordinators(NodeSession& session) {
   Result<Value> document = session.client().get("/cluster/coordinators");
-  if (!document && document.error().code() == Errc::not_found)
-    return fail(Errc::unavailable,
-                session.address() + " runs an earlier release, which has no standby; upgrade it");
   if (document && !(*document)["coordinators"].is_array())
     return fail(Errc::parse_error, session.address() + ": the response has no list of coordinators");
   if (document) session.remember_coordinators((*document)["coordinators"]);
@@ -163,7 +160,7 @@ Result<std::string> connected_coordinator(NodeSession& session, const Array& row
 /// Such a node does not refuse a recovery that may lose writes to stores.
 bool is_earlier_survivor(NodeSession& session, const std::string& id) {
   return std::ranges::any_of(readable_node_rows(session.client()), [&id](const NodeRow& row) {
-    return row.id == id && row.level() < safe_defaults_level;
+    return row.id == id && is_previous_release(row.level());
   });
 }
 

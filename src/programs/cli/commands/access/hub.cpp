@@ -42,9 +42,6 @@ constexpr ListLayout hub_list{"hubs", "hub ls", hub_columns, &hubs_summary, null
 
 Result<Value> fetch_hubs(NodeSession& session) {
   Result<Value> document = session.client().get("/cluster/hubs");
-  if (!document && document.error().code() == Errc::not_found)
-    return fail(Errc::unavailable,
-                session.address() + " runs an earlier release, which has no hubs; upgrade it");
   if (document && !(*document)["hubs"].is_array())
     return fail(Errc::parse_error, session.address() + ": the response has no list of hubs");
   return document;
@@ -104,10 +101,6 @@ Result<int> make_hub(const Invocation& args, CliContext& cli, NodeSession& sessi
                     fmt::format("{} is a hub for {}, and listens on port {}", name,
                                 args.has("users") ? "machines and users" : "machines only", listens));
   report_moved_hub(cli, *added);
-  if (const Value& earlier = (*added)["earlier_release"]; earlier.size() > 0)
-    cli.terminal.err(fmt::format(
-        "warning: these nodes run an earlier release, and cannot reach machines that dial out: {}\n",
-        cell_text(earlier)));
   if ((*added)["connected"] != Value(true)) {
     cli.terminal.err(
         fmt::format("error: the coordinator cannot connect to it, so no machine can join there: {}; open "

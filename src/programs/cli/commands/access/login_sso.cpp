@@ -10,7 +10,6 @@
 #include "base/secrets/digest.hpp"
 #include "cli/commands/access/first_contact.hpp"
 #include "cli/commands/access/login.hpp"
-#include "cli/commands/access/newer_routes.hpp"
 #include "cli/commands/access/sso_listener.hpp"
 #include "cli/commands/access/ui_browser.hpp"
 #include "cli/connection/saved_sso.hpp"
@@ -146,7 +145,7 @@ class SsoSignIn {
         {"public_key", *key}, {"redirect_uri", sso_loopback_address(port)}, {"device", own_device_name()}};
     if (earlier && earlier->login.cluster_id == node_.cluster_id())
       if (const Result<std::string> old = earlier->login.public_key()) request.set("replaces", *old);
-    return from_newer_route("--sso", node_.post("/auth/sso/start", request));
+    return node_.post("/auth/sso/start", request);
   }
 
   void show_address(const std::string& url, const Result<std::uint16_t>& port) {
@@ -240,7 +239,7 @@ Result<int> log_in_by_sso(const Invocation& args, CliContext& cli) {
             "check the address and the hash, which changes when the CA is replaced; an administrator "
             "can print the whole command with 'p2p_admin sso show'"});
   // The certificate tells the cluster, and thus which login the new one replaces.
-  if (auto offer = from_newer_route("--sso", node.get("/auth/sso")); !offer) return fail(offer.error());
+  if (auto offer = node.get("/auth/sso"); !offer) return fail(offer.error());
   const Result<std::string> context = sso_context_name(args, cli.environment, *contexts, node);
   if (!context) return fail(context.error());
   return SsoSignIn(args, cli, node, *context).run();

@@ -43,9 +43,6 @@ void try_to_move_own_login(CliContext& cli, NodeSession& session) {
 
 Result<Value> fetch_ca_status(NodeSession& session) {
   Result<Value> status = session.client().get("/admin/ca");
-  if (!status && status.error().code() == Errc::not_found)
-    return fail(Errc::unavailable,
-                session.address() + " runs an earlier release, which cannot replace the CA; upgrade it");
   if (status && !(*status)["unmoved"].is_array())
     return fail(Errc::parse_error, session.address() + ": the response has no list of what has not moved");
   return status;

@@ -5,7 +5,6 @@
 #include "base/text/text_encoding.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
-#include "cli/commands/access/newer_routes.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/connection/secret_file.hpp"
 #include "cli/output/cells.hpp"
@@ -102,8 +101,7 @@ Result<int> change_sso(const Invocation& args, CliContext& cli, NodeSession& ses
   if (auto agreed = is_dry_run ? Result<void>() : confirm(args, cli, session, command); !agreed)
     return fail(agreed.error());
   session.client().set_timeout(session.timeout());
-  const Result<Value> status =
-      from_newer_route(command, send(is_dry_run ? dry_run_target(sso_route) : sso_route));
+  const Result<Value> status = send(is_dry_run ? dry_run_target(sso_route) : sso_route);
   if (!status) return fail(status.error());
   const Value &ended = (*status)["ended_work"], &provider = (*status)["provider"];
   if (is_dry_run && ended.size() > 0)
@@ -134,7 +132,7 @@ Result<int> remove_sso_provider(const Invocation& args, CliContext& cli, NodeSes
 }
 
 Result<int> show_sso_provider(const Invocation& /*args*/, CliContext& cli, NodeSession& session) {
-  const Result<Value> status = from_newer_route("sso show", session.client().get(sso_route));
+  const Result<Value> status = session.client().get(sso_route);
   if (!status) return fail(status.error());
   print_sso_warnings(cli, *status);
   Value shown = (*status)["provider"];

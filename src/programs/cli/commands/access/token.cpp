@@ -6,6 +6,7 @@
 #include "base/json/json.hpp"
 #include "base/log/log_line.hpp"
 #include "base/secrets/digest.hpp"
+#include "base/time/calendar_time.hpp"
 #include "base/time/units.hpp"
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
@@ -138,7 +139,7 @@ Result<Value> read_part(std::string_view encoded, const char* which) {
 }
 
 std::string expiry(const Value& claims, WallTime now) {
-  const auto end = claims["exp"].is_string() ? parse_wall_time(claims["exp"].as_string()) : std::nullopt;
+  const auto end = claims["exp"].is_string() ? read_rfc3339(claims["exp"].as_string()) : std::nullopt;
   if (!end) return "does not expire";
   const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(*end - now);
   return left.count() > 0 ? "valid for " + text_of_duration(left)

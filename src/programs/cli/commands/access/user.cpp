@@ -9,7 +9,6 @@
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/command_line/suggestions.hpp"
-#include "cli/commands/access/newer_routes.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/service_warnings.hpp"
 #include "cli/output/cells.hpp"
@@ -44,24 +43,11 @@ std::string unblocking_command(const std::string& name) {
   return "p2p_admin user add " + name + " --sso --role ROLE";
 }
 
-/// An earlier release ignores the member `sso`, and would invite a local user. Its dry run, which the writer makes, shows that
-/// by the invitation's lifetime. A writer that accepts the dry run has checked the release of all coordinators.
-Result<Value> preview_sso_user(P2PClient& client, const Value& request) {
-  const Result<Value> offer = client.get("/auth/sso");
-  if (!offer) return from_newer_route("single sign-on", offer);
-  Result<Value> plan = client.post(dry_run_target("/admin/users"), request);
-  const bool is_old =
-      plan ? !std::as_const(*plan)["expires_in"].is_null() : is_too_old_for_dry_run(plan.error());
-  if (is_old) return fail(needs_newer_release("single sign-on"));
-  return plan;
-}
-
 Result<int> add_sso_row(const Invocation& args, CliContext& cli, P2PClient& client, Value request) {
   request.set("sso", true);
   if (args.has("claim-value")) request.set("claim_value", args.text("claim-value"));
-  const Result<Value> plan = preview_sso_user(client, request);
-  if (args.has("dry-run")) return report_dry_run(cli, plan);
-  const Result<Value> added = plan ? client.post("/admin/users", request) : plan;
+  if (args.has("dry-run")) return report_dry_run(cli, client.post(dry_run_target("/admin/users"), request));
+  const Result<Value> added = client.post("/admin/users", request);
   if (!added) return fail(added.error());
   for (std::size_t i = 0; i < (*added)["warnings"].size(); ++i)
     cli.terminal.err("warning: " + cell_text((*added)["warnings"][i]) + '\n');
@@ -211,9 +197,7 @@ Result<int> update_user(const Invocation& args, CliContext& cli) {
     return fail(Errc::invalid_params, "user set: nothing to change; give --role or --claim-value");
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
-  const auto send = [&](const std::string& target) {
-    return from_newer_route("user set", (*session)->client().post(target, request));
-  };
+  const auto send = [&](const std::string& target) { return (*session)->client().post(target, request); };
   return change_one_user(args, cli, **session, send, &role_change_text);
 }
 

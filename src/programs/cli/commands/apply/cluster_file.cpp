@@ -15,21 +15,15 @@
 #include "cli/output/lists.hpp"
 #include "cli/output/toml_files.hpp"
 #include "client/query_builder.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
 
-/// An earlier release would ignore members such as `invite`, and make another change than the plan shows.
-Result<void> check_coordinators_apply(const NodeRows& machines, bool is_networked) {
-  for (const NodeRow& row : machines) {
+Result<void> check_is_coordinator(const NodeRows& machines, bool is_networked) {
+  for (const NodeRow& row : machines)
     if (row.is_self && is_networked && !row.is_coordinator())
       return fail(Errc::unavailable, row.id + " is a worker, and only coordinators know the whole cluster",
                   Value{{"hint", "connect to a coordinator: --coord HOST:PORT"}});
-    if ((row.is_self || (row.is_coordinator() && !row.is_off())) && row.level() < teams_level)
-      return fail(Errc::conflict, row.id + " runs an earlier release; nothing was changed",
-                  Value{{"hint", "upgrade all coordinators first"}});
-  }
   return {};
 }
 
@@ -164,7 +158,7 @@ Result<ClusterFacts> ClusterFacts::fetch(P2PClient& client, bool only_reads) {
   ClusterFacts facts{string_or_empty((*status)["cluster_id"]), string_or_empty((*session)["subject"]),
                      (*session)["network_mode"] == Value(true), read_node_rows((*nodes)["nodes"])};
   std::ranges::sort(facts.machines, {}, &NodeRow::id);
-  if (auto current = check_coordinators_apply(facts.machines, facts.is_networked); !current)
+  if (auto current = check_is_coordinator(facts.machines, facts.is_networked); !current)
     return fail(current.error());
   return facts;
 }
@@ -204,9 +198,6 @@ Result<ApplyPlan> ClusterDescription::compare(ApplyConnection& connection, bool 
   if (!facts) return fail(facts.error());
   if (auto same = check_cluster(*facts); !same) return fail(same.error());
   connection.is_networked = facts->is_networked;
-  connection.has_batch_routes = std::ranges::none_of(facts->machines, [](const NodeRow& row) {
-    return (row.is_self || row.is_coordinator()) && !row.is_off() && row.level() < batch_routes_level;
-  });
   PlanInput input{.now = {facts->machines}, .future = {facts->machines}, .caller = facts->caller};
   std::vector<const FileSection*> described;
   for (const auto& section : sections_) {

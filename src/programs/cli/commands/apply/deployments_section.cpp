@@ -175,10 +175,8 @@ class DeploymentsSection final : public FileSection {
     if (package->hash != entry->request.package)
       return fail(Errc::conflict, entry->folder.string() + " has changed since the plan was made");
     NodeSession& session = connection.session;
-    if (writer_accepts_commit(step, session.client())) {
-      Value& body = bodies_[entry->request.service] = step.body;
-      add_folder_commit(connection.cli, entry->folder, package->left_out, body);
-    }
+    Value& body = bodies_[entry->request.service] = step.body;
+    add_folder_commit(connection.cli, entry->folder, package->left_out, body);
     Result<void> uploaded = upload_package(connection.cli, session.client(), *package);
     const bool is_large = std::ranges::count(entry->request.settings, large_package_setting) > 0;
     if (!session.deadline())
@@ -229,13 +227,6 @@ class DeploymentsSection final : public FileSection {
     const auto found = std::ranges::find_if(
         entries_, [&](const DeploymentEntry& entry) { return entry.request.service == service; });
     return found == entries_.end() ? nullptr : &*found;
-  }
-
-  /// A step without a preview, such as a repair, needs a dry run of its own.
-  [[nodiscard]] bool writer_accepts_commit(const ApplyStep& step, P2PClient& client) const {
-    for (const auto& [service, preview] : known_.previews)
-      if (preview) return accepts_commit(*preview);
-    return accepts_commit(client.post(step.path, Value(step.body).set("dry_run", true)).value_or(Value()));
   }
 
   /// Copies follow labels a moment later, so a comparison right after a change would see those that are about to stop.

@@ -23,7 +23,6 @@ struct ApplyConnection {
   NodeSession& session;      ///< to a coordinator, as an administrator; its timeout applies to each request
   bool is_networked = true;  ///< false: local mode, which has neither users nor labels
   bool is_export = false;
-  bool has_batch_routes = false;    ///< on all coordinators
   bool has_changed_labels = false;  ///< copies may be moving because of this run
 };
 

@@ -176,8 +176,6 @@ Result<void> run_together(std::span<const ApplyStep> steps, std::size_t total,
 
 /// Steps that may stop copies share a request only if one dry run shows that none of them affects a service.
 void settle_batches(ApplyPlan& plan, const ApplyConnection& connection) {
-  if (!connection.has_batch_routes)
-    for (ApplyStep& step : plan.steps) step.batch = {};
   for (std::span<ApplyStep> rest(plan.steps); !rest.empty();) {
     const std::span<ApplyStep> steps = rest.first(batch_length(rest));
     rest = rest.subspan(steps.size());

@@ -1,5 +1,4 @@
 // `title` and `color`: two keys before the first heading. Each is a section, so a file changes only those that it has.
-#include "cli/commands/access/newer_routes.hpp"
 #include "cli/commands/apply/file_section.hpp"
 #include "cli/commands/apply/named_entries.hpp"
 #include "cli/output/toml_files.hpp"
@@ -29,9 +28,8 @@ class TitleSection final : public FileSection {
 
   [[nodiscard]] Result<void> fetch(const ApplyConnection& connection, const NodeRows&) override {
     const Result<Value> response = connection.session.client().get(path);
-    if (!response && !is_unknown_route(response.error())) return fail(response.error());
-    if (!response && !request_.applied_to({}).empty()) return fail(needs_newer_release(key_));
-    known_ = response ? readable_part<ClusterTitle>(*response) : ClusterTitle();
+    if (!response) return fail(response.error());
+    known_ = readable_part<ClusterTitle>(*response);
     return {};
   }
 

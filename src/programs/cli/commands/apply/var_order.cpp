@@ -125,7 +125,7 @@ std::vector<VarMove> needed_var_moves(const VarTransition& change) {
 class VarOrdering {
  public:
   VarOrdering(const VarTransition& change, const ClusterModel& future, std::vector<VarMove> moves)
-      : change_(change), pending_(std::move(moves)), can_move_(can_move_vars(future)) {
+      : change_(change), pending_(std::move(moves)) {
     for (const NodeRow& row : future.machines) {
       Site site{{row.id, row.labels}};
       site.own = vars_selecting(change.before, site.machine);
@@ -205,7 +205,7 @@ class VarOrdering {
   /// A plain entry that cannot be added beside one of equal rank takes its place in one change.
   bool join_rivals() {
     for (VarMove& addition : pending_) {
-      if (!can_move_ || addition.before) continue;
+      if (addition.before) continue;
       const std::vector<std::string> blocked = harm_of(addition).machines;
       const auto rival = std::ranges::find_if(pending_, [&](const VarMove& removal) {
         if (removal.after || addition.after->is_secret) return false;
@@ -304,7 +304,7 @@ class VarOrdering {
   const VarTransition& change_;
   std::vector<Site> sites_;
   std::vector<VarMove> pending_, ordered_;
-  bool can_move_ = false, is_late_ = false;
+  bool is_late_ = false;
 };
 
 }  // namespace

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "model/protocol_level.hpp"
-
 namespace p2p {
 namespace {
 
@@ -46,12 +44,6 @@ bool is_only_pairing(const VarPairing& pairing, const std::vector<VarPairing>& a
 
 }  // namespace
 
-bool can_move_vars(const ClusterModel& model) {
-  return std::ranges::none_of(model.machines, [](const NodeRow& row) {
-    return (row.is_self || (row.is_coordinator() && !row.is_off())) && row.level() < var_move_level;
-  });
-}
-
 VarSources secret_sources(const ListedVariable& listed, const VarEntries& stored, const PlanInput& input) {
   std::vector<VarPairing> pairings;
   for (const VarEntry& source : stored) {
@@ -65,7 +57,7 @@ VarSources secret_sources(const ListedVariable& listed, const VarEntries& stored
   for (const VarPairing& pairing : pairings)
     if (is_only_pairing(pairing, pairings) &&
         (pairing.shares_machine || !stays_in_use(*pairing.source, input)) &&
-        unjoined_machines(*pairing.target, input.future).empty() && can_move_vars(input.now))
+        unjoined_machines(*pairing.target, input.future).empty())
       sources.emplace(pairing.target->key(), *pairing.source);
   return sources;
 }

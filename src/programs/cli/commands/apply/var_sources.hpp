@@ -11,9 +11,6 @@ namespace p2p {
 /// By the key of the listed entry.
 using VarSources = std::map<std::string, VarEntry>;
 
-/// Whether the writer, whichever coordinator that is, can change the selectors of an entry.
-[[nodiscard]] bool can_move_vars(const ClusterModel& model);
-
 /// A source is a secret that the file no longer lists, and that has a service in common with the listed one, or none at all like
 /// it. Each of the two must be the other's only such partner, or the only one with which it also has a machine in common.
 /// Without a machine in common, its services must also be leaving its machines.

@@ -50,7 +50,6 @@ Result<std::unique_ptr<NodeSession>> open_confirmed(const Invocation& args, CliC
   return session;
 }
 
-/// Earlier releases refuse the parameters that they do not know.
 std::string drain_path(const Invocation& args, const Acceptance& accepted, std::chrono::milliseconds wait) {
   QueryBuilder target("/admin/nodes/" + percent_encoded(args.text("NODE")) + "/drain");
   if (wait.count() > 0) target.add("wait", fmt::format("{}ms", wait.count()));
@@ -168,7 +167,6 @@ Result<int> preview_drain(const Invocation& args, CliContext& cli) {
   const Result<Acceptance> accepted = acceptance_of(args);
   if (!accepted) return fail(accepted.error());
   const Result<Value> row = (*session)->client().post(drain_path(args, *accepted, {}), Value::object());
-  if (!row && is_too_old_for_dry_run(row.error())) return report_dry_run(cli, row);
   if (!row) return fail(with_node_hint((*session)->client(), args.text("NODE"), row.error()));
   DrainWarnings().print_new(cli, *row);
   std::string text;
@@ -251,12 +249,9 @@ Result<int> finish_forget_preview(CliContext& cli, P2PClient& client, ServiceWar
   if (tried) {
     report_hub_loss(cli, *tried);
     shown.set("dry_run", true).set("changes", (*tried)["changes"]);
-  } else if (is_too_old_for_dry_run(tried.error()) || tried.error().code() == Errc::unavailable) {
+  } else if (tried.error().code() == Errc::unavailable) {
     // The plan needs no writer.
-    cli.terminal.err("cannot show the old and new values: " +
-                     (is_too_old_for_dry_run(tried.error()) ? "the node or the writer runs an earlier release"
-                                                            : cell_text(tried.error().message())) +
-                     '\n');
+    cli.terminal.err("cannot show the old and new values: " + cell_text(tried.error().message()) + '\n');
     if (removes) cli.terminal.note("the certificate of " + name + " would be revoked\n");
   } else {
     return fail(tried.error());

@@ -94,8 +94,7 @@ void add_problems_of_others(const Invocation& args, const CliContext& cli, P2PCl
   const Result<Value> found = client.get(query.text());
   const Result<Value> nodes =
       found ? fetch_list(client, QueryBuilder("/cluster/nodes"), node_list) : fail(found.error());
-  if (!nodes || !(*found)["problems"].is_array() || !(*nodes)["nodes"].is_array())
-    return;  // an older node does not know them
+  if (!nodes || !(*found)["problems"].is_array() || !(*nodes)["nodes"].is_array()) return;
   const Value status{
       {"nodes", (*nodes)["nodes"]}, {"services", services["services"]}, {"cluster_problems", *found}};
   const std::size_t max_names = cli.terminal.info().out_is_terminal ? names_on_screen : all_names;

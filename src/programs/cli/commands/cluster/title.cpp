@@ -1,7 +1,6 @@
 // title show | set | clear: what people call the cluster, and its accent colour.
 #include "cli/command_line/confirmation.hpp"
 #include "cli/command_line/invocation.hpp"
-#include "cli/commands/access/newer_routes.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/changes.hpp"
@@ -21,7 +20,7 @@ std::string title_sentence(const Value& response) {
 }
 
 Result<int> show_cluster_title(const Invocation& /*args*/, CliContext& cli, NodeSession& session) {
-  const Result<Value> title = from_newer_route("title show", session.client().get(title_route));
+  const Result<Value> title = session.client().get(title_route);
   if (!title) return fail(title.error());
   if (is_machine_readable(cli.output))
     print_document(cli.terminal, cli.output, *title);
@@ -38,8 +37,7 @@ Result<int> change_cluster_title(const Invocation& args, CliContext& cli, NodeSe
   const std::string command = full_name(*args.command);
   const auto send = [&](const std::string& target) {
     P2PClient& client = session.client();
-    return from_newer_route(command,
-                            request.is_null() ? client.remove(target) : client.post(target, request));
+    return request.is_null() ? client.remove(target) : client.post(target, request);
   };
   if (args.has("dry-run")) return report_dry_run(cli, send(dry_run_target(title_route)));
   if (auto agreed = confirm(args, cli, session, command); !agreed) return fail(agreed.error());

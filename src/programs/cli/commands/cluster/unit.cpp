@@ -10,7 +10,6 @@
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/calls/broadcast.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
-#include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/commands/jobs/unit_job.hpp"
 #include "cli/connection/absent_nodes.hpp"
@@ -19,6 +18,7 @@
 #include "cli/output/csv.hpp"
 #include "cli/output/errors.hpp"
 #include "cli/output/lists.hpp"
+#include "jobs/planning/job_plan.hpp"
 
 namespace p2p {
 namespace {
@@ -91,11 +91,17 @@ Result<UnitPlan> plan_unit(P2PClient& client, Value body) {
   return plan;
 }
 
-Result<Value> plan_unit_batches(P2PClient& client, Value job, const std::vector<std::string>& live,
-                                bool is_job) {
+Result<Value> plan_unit_batches(P2PClient& client, Value job, const std::vector<std::string>& live) {
   if (live.empty()) return Value{{"nodes", Value::array()}, {"batches", Value::array()}};
   select_exactly(job.set("dry_run", true), live);
-  return is_job ? post_job(client, job) : submit_to_older_node(client, job);
+  return post_job(client, job);
+}
+
+/// A status is no job, so the node is not asked for a plan.
+Result<Value> status_batches(const Value& job, const std::vector<std::string>& live) {
+  const Result<JobSpec> spec = read_job_spec(job);
+  if (!spec) return fail(spec.error());
+  return to_response(plan_document(plan_job(*spec, live, JobMachines())));
 }
 
 /// "2 nodes", or "1 of 3 nodes (1 denied, 1 unknown)".
@@ -118,11 +124,12 @@ void print_unit_warnings(CliContext& cli, const Value& job) {
         cli.terminal.note("hint:  " + cell_text(hint) + '\n');
 }
 
-Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& client, const Value& body,
-                            bool is_job) {
+Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& client, const Value& body) {
   Result<UnitPlan> plan = plan_unit(client, body);
   if (!plan) return fail(plan.error());
-  const Result<Value> job = plan_unit_batches(client, unit_job_body(args, body), plan->live, is_job);
+  const Result<Value> job = args.command->name == "status"
+                                ? status_batches(unit_job_body(args, body), plan->live)
+                                : plan_unit_batches(client, unit_job_body(args, body), plan->live);
   if (!job) return fail(job.error());
   if (args.command->name != "status") print_unit_warnings(cli, *job);
   if (is_machine_readable(cli.output)) {
@@ -145,8 +152,7 @@ Result<int> print_unit_plan(const Invocation& args, CliContext& cli, P2PClient& 
 
 /// On a protected context, and when several nodes are meant without having been named: asks, and then acts on exactly the
 /// nodes that were shown.
-Result<void> confirm_unit(const Invocation& args, CliContext& cli, NodeSession& session, Value& body,
-                          bool is_job) {
+Result<void> confirm_unit(const Invocation& args, CliContext& cli, NodeSession& session, Value& body) {
   const bool names_nodes = selectors_of(args).size() > 0;
   if (args.command->name == "status" || args.has("yes") || (names_nodes && !session.is_protected()))
     return {};
@@ -155,7 +161,7 @@ Result<void> confirm_unit(const Invocation& args, CliContext& cli, NodeSession& 
   if (plan->all.empty()) return {};
   select_nodes(body, plan->all);
   if (plan->live.size() <= 1 && !session.is_protected()) return {};
-  if (const auto job = plan_unit_batches(session.client(), unit_job_body(args, body), plan->live, is_job))
+  if (const auto job = plan_unit_batches(session.client(), unit_job_body(args, body), plan->live))
     print_unit_warnings(cli, *job);
   return confirm_nodes(args, cli, session, fmt::format("unit {} {}", args.command->name, args.text("NAME")),
                        plan->all);
@@ -297,8 +303,8 @@ void note_truncated_lists(CliContext& cli, const Value& document) {
 }
 
 int report_unit_results(const Invocation& args, CliContext& cli, NodeSession& session,
-                        const BroadcastResults& results, bool has_left_out) {
-  if (results.total() == 0 && !has_left_out) return args.has("allow-empty") ? 0 : exit_nothing_matched;
+                        const BroadcastResults& results) {
+  if (results.total() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
   if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide) print_logs(cli, results);
   name_off_machines(cli, results);
   cli.terminal.err(lines_by_text(results, "warning: ", &warning_of_row));
@@ -306,7 +312,7 @@ int report_unit_results(const Invocation& args, CliContext& cli, NodeSession& se
   if (session.client().cancelled()) return exit_interrupted;
   for (std::size_t at = 0; at < results.total(); ++at)
     if (results.row(at)["outcome"] != Value("ok") || has_failed(results.row(at))) return exit_partial;
-  return has_left_out ? exit_partial : 0;
+  return 0;
 }
 
 Result<int> run_unit_job(const Invocation& args, CliContext& cli, NodeSession& session, const Value& body) {
@@ -322,7 +328,7 @@ Result<int> run_unit_job(const Invocation& args, CliContext& cli, NodeSession& s
     return follow_unit_job(args, cli, session, *job, take);
   };
   return report_unit_results(args, cli, session,
-                             show_as_broadcast(cli, session.client().loop(), follow, &unit_text), false);
+                             show_as_broadcast(cli, session.client().loop(), follow, &unit_text));
 }
 
 Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
@@ -332,22 +338,13 @@ Result<int> act_on_unit(const Invocation& args, CliContext& cli) {
   if (!session) return fail(session.error());
   if (!(*session)->deadline()) (*session)->client().set_timeout((*session)->timeout());
   if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
-  const auto left_out = select_machines(args, cli, (*session)->client(), *body);
-  if (!left_out) return fail(left_out.error());
-  const Result<bool> is_job = args.command->name == "status"
-                                  ? false
-                                  : can_run_unit_job((*session)->client(), unit_job_body(args, *body));
-  if (!is_job) return fail(is_job.error());
-  if (!*is_job && !args.values_of("detach").empty())
-    return fail(Errc::invalid_params,
-                "--detach: the connected node or a coordinator runs an earlier release, which lacks unit "
-                "jobs; upgrade it or omit --detach");
-  if (args.has("dry-run")) return print_unit_plan(args, cli, (*session)->client(), *body, *is_job);
-  if (auto agreed = confirm_unit(args, cli, **session, *body, *is_job); !agreed) return fail(agreed.error());
-  if (*is_job) return run_unit_job(args, cli, **session, *body);
+  select_machines(args, *body);
+  if (args.has("dry-run")) return print_unit_plan(args, cli, (*session)->client(), *body);
+  if (auto agreed = confirm_unit(args, cli, **session, *body); !agreed) return fail(agreed.error());
+  if (args.command->name != "status") return run_unit_job(args, cli, **session, *body);
   const Result<BroadcastResults> results = show_broadcast(args, cli, **session, *std::move(body), &unit_text);
   if (!results) return fail(results.error());
-  return report_unit_results(args, cli, **session, *results, !left_out->empty());
+  return report_unit_results(args, cli, **session, *results);
 }
 
 Result<int> list_units(const Invocation& args, CliContext& cli, NodeSession& session) {
@@ -355,8 +352,7 @@ Result<int> list_units(const Invocation& args, CliContext& cli, NodeSession& ses
     return fail(known.error());
   Value body{{"method", "system/list_services"},
              {"params", {{"pattern", args.text("PATTERN", "*.service")}, {"limit", 1000}}}};
-  const auto left_out = select_machines(args, cli, session.client(), body);
-  if (!left_out) return fail(left_out.error());
+  select_machines(args, body);
   const Result<Value> document = session.client().post("/admin/broadcast", body);
   if (!document) return fail(document.error());
   if (cli.output == OutputFormat::json || cli.output == OutputFormat::yaml)
@@ -364,7 +360,7 @@ Result<int> list_units(const Invocation& args, CliContext& cli, NodeSession& ses
   else
     print_list(cli, unit_list, grouped_units(*document, cli.output == OutputFormat::csv));
   note_truncated_lists(cli, *document);
-  if (note_failures(cli, *document) > 0 || !left_out->empty()) return exit_partial;
+  if (note_failures(cli, *document) > 0) return exit_partial;
   if ((*document)["results"].size() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
   return 0;
 }

@@ -27,87 +27,25 @@
 #include "deploy/routes/deployment_request.hpp"
 #include "fleet/availability.hpp"
 #include "model/method_path.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 namespace {
 
 // ---------------------------------------------------------------- the plan
 
-Result<Value> fetch_selected(const Invocation& args, P2PClient& client) {
-  QueryBuilder query("/cluster/nodes");
-  add_selectors(args, query);
-  return fetch_list(client, query, node_list);
-}
-
-/// For a coordinator that does not know the member `settings`: checks it here, and removes it from `body`.
-Result<void> check_settings_here(const Invocation& args, P2PClient& client, Value& body) {
-  const Result<Value> selected = fetch_selected(args, client);
-  if (!selected) return fail(selected.error());
+/// A writer of the previous release ignores the new keys in the member `settings`.
+Result<void> check_new_settings_here(P2PClient& client, const Value& body, const Value& plan) {
   const std::vector<std::string> keys = listed_names(body["settings"]);
-  std::erase_if(body.make_object(), [](const Member& member) { return member.first == "settings"; });
-  return check_settings_known(keys, read_node_rows((*selected)["nodes"]));
-}
-
-/// For a coordinator that accepts the member `settings`, but ignores the later keys in it.
-Result<void> check_later_settings_here(P2PClient& client, const Value& body, const Value& plan) {
-  const std::vector<std::string> keys = later_settings(listed_names(body["settings"]));
-  if (keys.empty()) return {};
+  if (!has_new_settings(keys)) return {};
   const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
   if (!known) return known.error().code() == Errc::forbidden ? Result<void>() : fail(known.error());
-  Array coordinators, planned;
-  for (const Value& row : (*known)["nodes"].as_array()) {
-    const auto is_planned = [&](const Value& node) {
-      return node["node_id"] == row["node_id"] && !node["step"].is_null();
-    };
-    if (row["role"] == Value("coordinator")) coordinators.push_back(row);
-    if (std::ranges::any_of(plan["nodes"].as_array(), is_planned)) planned.push_back(row);
-  }
-  if (check_settings_known(keys, read_node_rows(coordinators))) return {};
-  NodeRows live = read_node_rows(coordinators);
-  std::erase_if(live, [](const NodeRow& row) { return row.is_off(); });
-  if (auto checked = check_package_fits(keys, live); !checked) return checked;
-  return check_settings_known(keys, read_node_rows(planned));
-}
-
-/// For a coordinator without dry runs: the selected nodes and the removals, but no batches.
-Result<Value> estimate_plan(const Invocation& args, P2PClient& client, const std::string& service) {
-  const Result<Value> selected = fetch_selected(args, client);
-  if (!selected) return selected;
-  const Result<Value> current = client.get(deployment_path(service));
-  if (!current && current.error().code() != Errc::not_found) return current;
-  const Array& nodes = (*selected)["nodes"].as_array();
-  const Value removes = current && !nodes.empty() ? nodes_to_clear(*current, nodes) : Value::array();
-  return Value{
-      {"service", service}, {"nodes", (*selected)["nodes"]}, {"rollout", Value{{"removes", removes}}}};
-}
-
-/// Warns about the nodes of the plan that would make private files readable. Returns it as a risk to confirm.
-Result<std::string> warn_of_lost_modes(CliContext& cli, P2PClient& client, const LocalPackage& package,
-                                       const Value& plan) {
-  if (package.private_paths.empty()) return std::string();
-  const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
-  if (!known) return known.error().code() == Errc::forbidden ? Result<std::string>("") : fail(known.error());
-  std::vector<std::string> older, paths;
-  for (const Value& row : (*known)["nodes"].as_array()) {
-    const auto is_planned = [&](const Value& node) {
-      return node["node_id"] == row["node_id"] && (plan["dry_run"].is_null() || !node["step"].is_null());
-    };
-    // The release of a machine that is off may not be known.
-    const Value& version = row["metadata"]["version"];
-    const bool is_older =
-        version.is_string() && !version.as_string().empty() && protocol_level_of(row) < canary_level;
-    if (is_older && std::ranges::any_of(plan["nodes"].as_array(), is_planned))
-      older.push_back(cell_text(row["node_id"]));
-  }
-  if (older.empty()) return std::string();
-  for (const std::string& path : package.private_paths) paths.push_back(cell_text(Value(path)));
-  // An older coordinator does not pass on the protocol levels, so all of its nodes look old.
-  cli.terminal.err(fmt::format(
-      "warning: p2p_admin 1.1.0 or earlier makes these private files readable by every user: {}\n"
-      "such a release may be running on {}; upgrade p2p_admin there first to keep the files private\n",
-      fmt::join(paths, ", "), counted_nodes(older)));
-  return ", making private files readable on " + quantity(older.size(), "node");
+  NodeRows planned = read_node_rows((*known)["nodes"]);
+  std::erase_if(planned, [&plan](const NodeRow& row) {
+    return std::ranges::none_of(plan["nodes"].as_array(), [&row](const Value& node) {
+      return node["node_id"] == Value(row.id) && !node["step"].is_null();
+    });
+  });
+  return check_settings_known(keys, planned);
 }
 
 // ---------------------------------------------------------------- deploy
@@ -189,48 +127,9 @@ Result<Value> fetch_plan(const Invocation& args, CliContext& cli, P2PClient& cli
   }
   if (plan && std::as_const(*plan)["widens_to"].is_array())
     plan = post_deployment(args, cli, client, body.set("same_nodes", true), true);
-  if (!plan && args.has("file") && plan.error().message().starts_with("file: unknown field"))
-    return fail(too_old_for("--file"));
-  if (!plan && body.find("stateful") != nullptr &&
-      is_refused_as_unknown(client, plan.error(), stateful_level))
-    return fail(too_old_for("`stateful` in service.toml"));
-  if (!plan && body.find("service_toml") != nullptr &&
-      is_refused_as_unknown(client, plan.error(), teams_level)) {
-    std::erase_if(body.make_object(), [](const Member& member) { return member.first == "service_toml"; });
-    plan = post_deployment(args, cli, client, body, true);
-  }
-  if (!plan && body.find("program") != nullptr && is_refused_as_unknown(client, plan.error(), programs_level))
-    return fail(too_old_for("[program] in service.toml"));
-  if (!plan && std::as_const(body)["program"]["release"].is_string() &&
-      is_refused_as_unknown(client, plan.error(), release_command_level))
-    return fail(too_old_for("program.release in service.toml"));
-  if (!plan && args.has("failover") && is_refused_as_unknown(client, plan.error(), databases_level))
-    return fail(too_old_for("--failover"));
-  const bool needs_copies =
-      args.has("copies") || args.has("replace-after") ||
-      std::ranges::count(listed_names(std::as_const(body)["settings"]), exclusive_setting) > 0;
-  if (!plan && needs_copies && is_refused_as_unknown(client, plan.error(), placement_level))
-    return fail(too_old_for("--copies"));
-  if (!plan && args.has("replace-unhealthy") && is_refused_as_unknown(client, plan.error(), readiness_level))
-    return fail(too_old_for("--replace-unhealthy"));
-  if (!plan && args.has("same-nodes") && is_refused_as_unknown(client, plan.error(), same_nodes_level))
-    return fail(too_old_for("--same-nodes"));
-  if (!plan && body.find("settings") != nullptr &&
-      is_refused_as_unknown(client, plan.error(), settings_check_level)) {
-    if (auto checked = check_settings_here(args, client, body); !checked) return fail(checked.error());
-    plan = post_deployment(args, cli, client, body, true);
-  }
-  if (plan)
-    if (auto checked = check_later_settings_here(client, body, *plan); !checked) return fail(checked.error());
-  if (plan || !is_refused_as_unknown(client, plan.error())) return plan;
-  if (args.has("dry-run") || args.has("canary"))
-    return fail(too_old_for(args.has("canary") ? "--canary" : "--dry-run"));
-  plan = estimate_plan(args, client, cell_text(body["service"]));
-  if (plan || plan.error().code() != Errc::forbidden) return plan;
-  cli.terminal.err(
-      "warning: your access token is not allowed to preview which nodes will change; the service will be "
-      "removed from nodes that are not selected\n");
-  return Value{{"nodes", Value::array()}};
+  if (!plan) return plan;
+  if (auto checked = check_new_settings_here(client, body, *plan); !checked) return fail(checked.error());
+  return plan;
 }
 
 /// A dry run names all that is left out of the package, and adds it to the `plan` that programs get.
@@ -284,15 +183,13 @@ Result<int> deploy_package(const Invocation& args, CliContext& cli, NodeSession&
   if (!plan) return fail(plan.error());
   show_contents(args, cli, package, *plan);
   DeploymentLines lines = show_plan(args, cli, *plan);
-  Result<std::string> effect = warn_of_lost_modes(cli, client, package, *plan);
-  if (!effect) return fail(effect.error());
   const bool knows_risks = std::as_const(*plan)["unmet"].is_array();
-  if (!knows_risks) *effect += removal_clause(*plan);
+  const std::string effect = knows_risks ? "" : removal_clause(*plan);
   if (args.has("dry-run")) return 0;
   // Before the question and the upload, during which the user may continue to work in the folder.
-  if (accepts_commit(*plan)) add_folder_commit(cli, folder, package.left_out, body);
+  add_folder_commit(cli, folder, package.left_out, body);
   if (!consent.has_agreed() || session.is_protected())
-    if (auto agreed = confirm_plan(args, cli, session, "deploy " + cell_text(body["service"]), *effect);
+    if (auto agreed = confirm_plan(args, cli, session, "deploy " + cell_text(body["service"]), effect);
         !agreed)
       return fail(agreed.error());
   if (auto uploaded = upload_package(cli, client, package); !uploaded) {

@@ -13,22 +13,6 @@
 
 namespace p2p {
 
-bool is_refused_as_unknown(P2PClient& client, const Error& error, int level) {
-  if (error.code() != Errc::invalid_params && error.code() != Errc::invalid_request) return false;
-  const Result<Value> known = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
-  return known && std::ranges::any_of((*known)["nodes"].as_array(), [level](const Value& row) {
-           return (row["self"] == Value(true) || row["role"] == Value("coordinator")) &&
-                  protocol_level_of(row) < level;
-         });
-}
-
-Error too_old_for(std::string_view option) {
-  return Error(Errc::conflict, fmt::format("{}: the coordinator runs an older p2p_admin that does not "
-                                           "support this option; nothing was changed",
-                                           option))
-      .with("hint", "upgrade the coordinator first");
-}
-
 DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& plan,
                           const std::string& summary) {
   DeploymentLines lines;

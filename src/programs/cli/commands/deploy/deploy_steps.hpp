@@ -7,7 +7,6 @@
 
 #include "cli/commands/deploy/deployment_lines.hpp"
 #include "cli/connection/node_session.hpp"
-#include "model/protocol_level.hpp"
 
 namespace p2p {
 
@@ -24,10 +23,6 @@ inline constexpr Option detach_option{
 inline constexpr Option plan_only_option{
     .names = "--dry-run", .purpose = "print which nodes would change, without changing anything"};
 
-/// Whether the node that makes changes may be below this protocol level. Such a node refuses the unknown member.
-[[nodiscard]] bool is_refused_as_unknown(P2PClient& client, const Error& error,
-                                         int level = deploy_dry_run_level);
-[[nodiscard]] Error too_old_for(std::string_view option);
 /// Programs get only the document of the result, so removals go to stderr for them, also with --quiet.
 [[nodiscard]] DeploymentLines show_plan(const Invocation& args, CliContext& cli, const Value& plan,
                                         const std::string& summary = {});

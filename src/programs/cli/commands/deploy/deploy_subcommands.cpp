@@ -57,7 +57,6 @@ Result<void> check_can_be_scaled(const std::string& service, const Value& curren
         Error(Errc::conflict, "the last rollout of " + service + " stopped halfway; nothing was changed")
             .with("hint",
                   "deploy a working version, or undo that rollout: p2p_admin deploy rollback " + service));
-  if (!current["digest"].is_string()) return fail(too_old_for("deploy scale"));
   return {};
 }
 
@@ -130,19 +129,6 @@ Result<int> roll_back_deployment(const Invocation& args, CliContext& cli, NodeSe
   if (args.has("max-failures")) body.set("max_failures", parse_amount(args.text("max-failures")));
   if (args.has("to")) body.set("to", args.text("to"));
   Result<Value> plan = client.post(target, Value(body).set("dry_run", true));
-  if (!plan && args.has("to") &&
-      (plan.error().message().starts_with("to: unknown field") ||
-       is_refused_as_unknown(client, plan.error(), rollback_batch_level)))
-    return fail(too_old_for("--to"));
-  if (!plan && body.size() > 0 && is_refused_as_unknown(client, plan.error(), rollback_batch_level))
-    return fail(too_old_for(args.has("batch") ? "--batch" : "--max-failures"));
-  if (!plan && is_refused_as_unknown(client, plan.error())) {
-    if (args.has("dry-run")) return fail(too_old_for("--dry-run"));
-    cli.terminal.note(
-        "the coordinator runs an older p2p_admin, whose rollback restores the previous version but not the "
-        "previous selection of nodes; to change the selection, deploy the service again\n");
-    plan = Value::object();
-  }
   if (!plan) return fail(with_deployment_hint(client, service, plan.error()));
   DeploymentLines lines = show_plan(args, cli, *plan, same_version_line(*plan));
   if (args.has("dry-run")) return 0;
@@ -175,12 +161,9 @@ Result<int> remove_deployment(const Invocation& args, CliContext& cli, NodeSessi
              {"dry_run", true},
              {"rollout", Value{{"removes", nodes_to_clear(current.value_or(Value()))}}}};
   if (args.has("dry-run") || (current && !args.has("yes") && cli.terminal.info().in_is_terminal)) {
-    // Without these, the plan is all that an earlier release can show.
     const Result<Value> tried = client.remove(dry_run_target(deployment_path(service)));
-    if (tried)
-      plan.set("changes", (*tried)["changes"]).set("warnings", (*tried)["warnings"]);
-    else if (!is_too_old_for_dry_run(tried.error()))
-      return fail(tried.error());
+    if (!tried) return fail(tried.error());
+    plan.set("changes", (*tried)["changes"]).set("warnings", (*tried)["warnings"]);
   }
   (void)show_plan(args, cli, plan);
   if (args.has("dry-run")) return 0;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/time/calendar_time.hpp"
 #include "cli/commands/deploy/deployment_marks.hpp"
 #include "cli/commands/deploy/rollout_view.hpp"
 #include "cli/output/cells.hpp"
@@ -54,8 +55,8 @@ Value recent_deployment_row(const Value& entry) {
   if (entry["commit"].is_string())
     row.set("commit", entry["commit"].as_string().substr(0, commit_digits) +
                           (entry["commit_is_dirty"] == Value(true) ? "-dirty" : ""));
-  const auto began = parse_wall_time(string_or_empty(entry["at"])),
-             ended = parse_wall_time(string_or_empty(entry["finished_at"]));
+  const auto began = read_rfc3339(string_or_empty(entry["at"])),
+             ended = read_rfc3339(string_or_empty(entry["finished_at"]));
   if (began && ended && *ended > *began)
     row.set("took", text_of_duration(std::chrono::duration_cast<std::chrono::milliseconds>(*ended - *began)));
   return row;
@@ -84,9 +85,6 @@ std::string recent_deployments_text(const Value& page, const TableStyle& style) 
 
 Result<int> show_recent_deployments(CliContext& cli, const Value& page) {
   const Value& entries = page["recent"];
-  if (!entries.is_array())
-    return fail(Error(Errc::conflict, "--recent: the node runs an earlier release, which lacks it")
-                    .with("hint", "upgrade first with p2p_admin upgrade"));
   if (cli.output == OutputFormat::table || cli.output == OutputFormat::wide) {
     cli.terminal.out(entries.size() == 0 ? "no deployment is recorded\n"
                                          : recent_deployments_text(page, table_style(cli)));

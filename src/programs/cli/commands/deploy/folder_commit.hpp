@@ -16,7 +16,5 @@ namespace p2p {
 /// `left_out`: as in Package; changes to those files do not count.
 void add_folder_commit(CliContext& cli, const std::filesystem::path& folder,
                        const std::vector<std::string>& left_out, Value& body);
-/// Whether the writer that has made this response to a dry run accepts a commit. Earlier releases refuse it.
-[[nodiscard]] inline bool accepts_commit(const Value& plan) { return plan["recent"].is_array(); }
 
 }  // namespace p2p

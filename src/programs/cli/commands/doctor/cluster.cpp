@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/time/calendar_time.hpp"
 #include "cli/commands/doctor/network.hpp"
 #include "cli/commands/doctor/programs.hpp"
 #include "cli/commands/doctor/tunnels.hpp"
@@ -79,9 +80,10 @@ void check_problems(P2PClient& node, const Value& nodes, WallTime now, std::size
        problems_of(Value{{"nodes", nodes}, {"cluster_problems", *found}}, now, max_names)) {
     const bool is_about_members = problem.id.is(ProblemCode::node_missing) ||
                                   problem.id.is(ProblemCode::node_degraded) || problem.id.kind == "contact" ||
-                                  problem.id.is(ProblemCode::releases_differ);
+                                  problem.id.is(ProblemCode::releases_differ) ||
+                                  problem.id.is(ProblemCode::release_too_old);
     if (is_about_members || is_in_own_documents(problem, nodes)) continue;
-    std::string code = problem.id.is(ProblemCode::unclassified) ? "" : problem.id.code;
+    std::string code = problem.id.code;
     if (is_of_own_service(problem, nodes))
       report.fail("cluster", std::move(problem.what), std::move(problem.hint), std::move(code));
     else
@@ -126,7 +128,7 @@ void report_members(const Value& nodes, const Value& status, DoctorReport& repor
                 "node's port");
   }
   const WallTime now =
-      parse_wall_time(string_or_empty(status["timestamp"])).value_or(WallTime());  // of the node
+      read_rfc3339(string_or_empty(status["timestamp"])).value_or(WallTime());  // of the node
   std::vector<Finding> findings;
   for (const Value& node : nodes["nodes"].as_array()) {
     const std::string id = string_or_empty(node["node_id"]), state = string_or_empty(node["status"]);
@@ -169,7 +171,7 @@ bool check_cluster(P2PClient& node, DoctorReport& report, std::size_t max_names)
   report_members(*nodes, *status, report, max_names);
   check_quorum(node, (*nodes)["nodes"], report);
   check_problems(node, (*nodes)["nodes"],
-                 parse_wall_time(string_or_empty((*status)["timestamp"])).value_or(WallTime()), max_names,
+                 read_rfc3339(string_or_empty((*status)["timestamp"])).value_or(WallTime()), max_names,
                  report);
   check_network(node, *nodes, report);
   return true;

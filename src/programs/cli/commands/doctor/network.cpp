@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "access/certificates/certificate_files.hpp"
+#include "base/time/calendar_time.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "net/addresses/host_port.hpp"
@@ -182,9 +183,9 @@ void report_clocks(const Value& found, DoctorReport& report) {
 void report_certificates(const Value& found, WallTime now, DoctorReport& report) {
   constexpr std::string_view name = "certificates";
   const Value& ends = found["certificates"];
-  const auto own = parse_wall_time(string_or_empty(ends["cluster"])),
-             ca = parse_wall_time(string_or_empty(ends["ca"])),
-             browsers = parse_wall_time(string_or_empty(ends["public"]));
+  const auto own = read_rfc3339(string_or_empty(ends["cluster"])),
+             ca = read_rfc3339(string_or_empty(ends["ca"])),
+             browsers = read_rfc3339(string_or_empty(ends["public"]));
   if (!own || !ca) return;  // local mode
   const auto day = [](WallTime time) { return rfc3339(time).substr(0, 10); };
   const std::size_t lines = report.lines().size();

@@ -8,6 +8,7 @@
 
 #include "base/files/transient_error.hpp"
 #include "base/json/json.hpp"
+#include "base/time/calendar_time.hpp"
 #include "cli/output/cells.hpp"
 #include "client/p2p_client.hpp"
 #include "node/version.hpp"
@@ -75,7 +76,7 @@ void report_health(const Value& health, const std::string& coord, DoctorReport& 
 void report_clock(const Value& health, WallTime sent_at, std::chrono::nanoseconds took,
                   DoctorReport& report) {
   constexpr std::string_view name = "clock";
-  const auto node_time = parse_wall_time(string_or_empty(health["timestamp"]));
+  const auto node_time = read_rfc3339(string_or_empty(health["timestamp"]));
   if (!node_time)
     return report.warn(name, "the node does not report its time, so its clock cannot be checked",
                        "the node may run another release; run p2p_admin version on this machine and on the "

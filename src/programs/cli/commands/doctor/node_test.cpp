@@ -1,5 +1,6 @@
 #include "cli/commands/doctor/node.hpp"
 
+#include "base/time/calendar_time.hpp"
 #include "cli/commands/doctor/kit_test.hpp"
 #include "cli/output/cells.hpp"
 #include "client/client_harness_test.hpp"
@@ -33,7 +34,7 @@ TEST_F(DoctorTest, another_program_on_the_port_is_distinguished_from_a_node) {
 }
 
 TEST_F(DoctorTest, clock_differences_up_to_two_seconds_are_ok_and_latency_is_subtracted) {
-  const WallTime now = *parse_wall_time("2026-11-22T05:52:35.000Z");
+  const WallTime now = *read_rfc3339("2026-11-22T05:52:35.000Z");
   report_clock(health("", "2026-11-22T05:52:36.900Z"), now, 0s, report);
   report_clock(health("", "2026-11-22T05:52:37.100Z"), now, 0s, report);
   report_clock(health("", "2026-11-22T05:52:32.900Z"), now, 0s, report);
@@ -46,16 +47,6 @@ TEST_F(DoctorTest, clock_differences_up_to_two_seconds_are_ok_and_latency_is_sub
             "FAIL clock: the clocks of this machine and the node differ by 2.1 s, at most 2 s are allowed -> "
             "run timedatectl set-ntp true on both machines\n"
             "ok clock: the clocks of this machine and the node differ by 1.0 s\n");
-}
-
-TEST(ReadRfc3339, accepts_only_the_format_that_the_node_writes) {
-  const WallTime time = WallTime(std::chrono::sys_days(std::chrono::year(2026) / 11 / 22)) + 5h + 52min + 35s;
-  EXPECT_EQ(parse_wall_time("2026-11-22T05:52:35.637Z"), time + 637ms);
-  EXPECT_EQ(parse_wall_time("2026-11-22T05:52:35Z"), time);
-  EXPECT_EQ(parse_wall_time(rfc3339(time + 42ms)), time + 42ms);
-  for (const char* invalid : {"", "now", "2026-11-22", "2026-11-22T05:52:35", "2026-11-22T05:52:35.6Z",
-                              "2026-11-22T05:52:35.637Z!"})
-    EXPECT_FALSE(parse_wall_time(invalid)) << invalid;
 }
 
 TEST_F(DoctorTest, each_ready_check_that_fails_is_a_line) {

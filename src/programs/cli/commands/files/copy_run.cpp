@@ -30,8 +30,6 @@ constexpr std::chrono::milliseconds copy_progress_interval{200};
 constexpr std::chrono::seconds relay_check_interval{2};
 /// A finished copy waits so long for the end of its channel, after which its connection can serve the next node.
 constexpr std::chrono::seconds close_mark_time{2};
-constexpr std::string_view older_copy_hint =
-    "the node or the coordinator runs an earlier release; upgrade it, or copy without this option or ~USER";
 
 /// Several nodes need standard input, which can be read only once. The file has no name, so nothing is left behind.
 Result<UniqueFd> spool_stdin(P2PClient& client) {
@@ -221,9 +219,6 @@ class CopyRun {
       channel = open_channel(access, {node, "files", user_, request.to_value(), "", false, interrupt_});
       if (channel) listener.on_fallback(why);
     }
-    // Only a hint depends on this text.
-    if (!channel && channel.error().message().contains(" is unknown or has an invalid value"))
-      channel.error().with("hint", std::string(older_copy_hint));
     running.is_refused = !channel && !is_connection_loss(channel.error());
     // With a cause, the connection has failed, perhaps after the first frames; otherwise a node has responded.
     if (!channel && !frames.empty() &&

@@ -28,7 +28,7 @@ Error lost_error(const std::string& job, Error why) {
   return std::move(why).with("hint", "the job continues; to reattach: p2p_admin jobs attach " + job);
 }
 
-/// Why the stream of a job has ended early. Earlier releases send no `code`.
+/// Why the stream of a job has ended early.
 Error stream_error(const std::string& job, const Value& code, const std::string& why) {
   if (code == Value(errc_name(Errc::forbidden)))
     return Error(Errc::forbidden, "you may no longer read job " + job + ": " + why)
@@ -52,9 +52,7 @@ class JobReader {
         longest_outage_(std::max<std::chrono::milliseconds>(
             time_for_reconnect, std::chrono::milliseconds(job["timeout_ms"].get<std::int64_t>()))),
         id_(cell_text(job["job_id"])),
-        output_(cli, job, wants_only_rows(args, cli) ? JobView::summary : view_of(args)),
-        wants_chunks_(job["protocol_level"].get<int>(1) >= 2),
-        needs_chunks_(wants_raw_view(args)) {}
+        output_(cli, job, wants_only_rows(args, cli) ? JobView::summary : view_of(args)) {}
 
   /// The job's document at its end; null when the reader of stdout has gone.
   Result<Value> follow(NodeSession& session);
@@ -69,7 +67,6 @@ class JobReader {
 
  private:
   [[nodiscard]] QueryBuilder query(std::int64_t after, std::string_view format) const;
-  [[nodiscard]] bool fall_back_to_lines(const Error& error);
   Result<void> read_stream(P2PClient& client);
   bool take_row(const ByteRow& stored);
   void take_state(const Value& node);
@@ -82,8 +79,6 @@ class JobReader {
   const std::chrono::milliseconds longest_outage_;
   const std::string id_;
   JobOutput output_;
-  bool wants_chunks_;
-  const bool needs_chunks_;
   bool is_revoked_ = false, stops_at_offline_ = false;
   std::set<std::string> active_, offline_;  // the nodes that have not ended
   Value end_;
@@ -94,20 +89,12 @@ class JobReader {
 QueryBuilder JobReader::query(std::int64_t after, std::string_view format) const {
   QueryBuilder query(job_path(id_) + "/output");
   query.add("after", std::to_string(after));
-  if (wants_chunks_) query.add("format", std::string(format)).add("reader", job_reader_name());
+  query.add("format", std::string(format)).add("reader", job_reader_name());
   return query;
 }
 
 void JobReader::leave(P2PClient& client) const {
-  if (wants_chunks_) (void)client.get(query(beyond_job_output, "chunks").text());
-}
-
-/// The connected node may be of an earlier release than the one that keeps the job.
-bool JobReader::fall_back_to_lines(const Error& error) {
-  if (error.code() != Errc::invalid_request || needs_chunks_ || !std::exchange(wants_chunks_, false))
-    return false;
-  output_.expect_lines();
-  return true;
+  (void)client.get(query(beyond_job_output, "chunks").text());
 }
 
 void JobReader::stop_at_offline_machines(const Value& job) {
@@ -144,16 +131,16 @@ bool JobReader::take_row(const ByteRow& stored) {
 }
 
 Result<void> JobReader::read_stream(P2PClient& client) {
-  const std::string_view type = wants_chunks_ ? "application/octet-stream" : "application/x-ndjson";
   const ClientRequest request{.target = query(output_.resume_position(), "bytes").add("follow", "1").text(),
-                              .headers = fmt::format("Accept: {}\r\n", type),
+                              .headers = "Accept: application/octet-stream\r\n",
                               .max_silence = max_silence,
                               .has_byte_rows = true};
   const auto take = [this](std::string_view row) {
     return take_row(first_byte_row(row).value_or(ByteRow{}));
   };
-  const Result<ClientResponse> response =
-      client.has_open_stream() ? client.continue_stream(request, take) : client.stream(request, type, take);
+  const Result<ClientResponse> response = client.has_open_stream()
+                                              ? client.continue_stream(request, take)
+                                              : client.stream(request, "application/octet-stream", take);
   if (!response) return fail(response.error());
   if (response->status >= 400) return fail(parse_response(*response, client.address()).error());
   return {};
@@ -198,7 +185,6 @@ Result<Value> JobReader::follow(NodeSession& session) {
           Value{
               {"hint", "if you still have access, see the job's result with: p2p_admin jobs attach " + id_}});
     if (keeper_error_) return fail(*keeper_error_);
-    if (!read && fall_back_to_lines(read.error())) continue;
     if (!read && !may_pass(read.error())) return fail(read.error());
     const Instant now = cli_.clock.now();
     if (!lost_since_)
@@ -218,7 +204,6 @@ Result<void> JobReader::read_log(NodeSession& session) {
   for (std::int64_t after = 0; !cli_.terminal.reader_has_gone();) {
     client.set_timeout(session.timeout());  // for each page: a pager may take any time between them
     const Result<Value> page = client.get(query(after, "chunks").text());
-    if (!page && fall_back_to_lines(page.error())) continue;
     if (!page) return fail(page.error());
     for (const Value& row : (*page)["output"].as_array()) output_.show(row);
     if ((*page)["output"].size() == 0 || (*page)["next"].is_null()) break;
@@ -311,13 +296,7 @@ Result<void> check_raw_view(const Invocation& args, const CliContext& cli, const
   if (const std::size_t count = job["nodes"].size(); count != 1)
     return fail(Errc::invalid_params, fmt::format("--raw: needs exactly one node, not {}", count),
                 Value{{"hint", "p2p_admin run --node NAME --raw -- COMMAND"}});
-  const Value& node = job["nodes"][0];
-  if (node["protocol_level"].get<int>(1) >= 2 || node["was_off"] == Value(true)) return {};
-  return fail(
-      Errc::invalid_params,
-      fmt::format("--raw: node {} is unknown, or runs an earlier release that lacks --raw; look for it in "
-                  "`p2p_admin nodes`, and if it is listed, upgrade it or omit --raw",
-                  cell_text(node["node_id"])));
+  return {};
 }
 
 Result<Value> await_job(P2PClient& client, const std::string& job, std::chrono::milliseconds longest) {

@@ -16,8 +16,7 @@ enum class OnInterrupt { cancel_job, leave_job };
 [[nodiscard]] Result<int> follow_job(const Invocation& args, CliContext& cli, NodeSession& session,
                                      const Value& job, OnInterrupt on_interrupt, JobInput* input = nullptr);
 
-/// POST /jobs, with the output in the same response, where `follow_job` finds it. Returns the job. Earlier releases
-/// refuse it with invalid_request.
+/// POST /jobs, with the output in the same response, where `follow_job` finds it. Returns the job.
 [[nodiscard]] Result<Value> post_followed_job(P2PClient& client, const Value& body);
 
 /// By this, the node recognises a reader that reconnects, and one that writes to a terminal.

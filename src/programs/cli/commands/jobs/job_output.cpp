@@ -26,10 +26,6 @@ const char* stream_name(const OutputSource& source) { return source.is_stderr ? 
 /// A crash of the job's node can lose the end of its log, which it then writes again at other positions.
 constexpr std::int64_t rewind_bytes = std::int64_t{8} << 20;
 
-/// A node of protocol level 1 marks a gap only by this text, and not at all at the beginning, where it removes 4 MiB at once.
-constexpr std::string_view old_gap_text = "earlier output is missing here: a job keeps its last 32 MiB";
-constexpr std::int64_t old_piece_bytes = std::int64_t{4} << 20;
-
 OutputSource source_of(const Value& row) {
   return {row["node_id"].get<std::string>(), row["stream"] == Value("stderr")};
 }
@@ -254,17 +250,17 @@ void JobOutput::end_lines(const std::string& node, NodeOutput& output) {
   printer_.flush();
 }
 
-/// A notice, or a line from a node of an earlier release.
+/// A notice, or a line from the log of a job that an earlier release has run.
 void JobOutput::show_text(const Value& row) {
   // A person who reads lines sees the marks.
   if (row["masked"] == Value(true) && !is_machine_readable(cli_.output)) {
     is_altered_ = view_ == JobView::raw;
     return;
   }
-  const bool is_old = job_["protocol_level"].is_null();
-  const bool is_gap = row.find("dropped") != nullptr || (is_old && row["text"].as_string() == old_gap_text);
-  has_gap_ = has_gap_ || is_gap || (is_old && furthest_position_ == 0 && position_ > old_piece_bytes);
+  const bool is_gap = row.find("dropped") != nullptr;
+  has_gap_ = has_gap_ || is_gap;
   if (is_gap || row.find("notice") != nullptr) return printer_.add_row(row);
+  has_only_lines_ = view_ == JobView::raw;
   printer_.set_source(source_of(row));
   printer_.add_line(
       {.text = row["text"].as_string(), .position = position_, .continues = row["continues"] == Value(true)});
@@ -285,8 +281,7 @@ std::string JobOutput::missing_text(const Value& job) {
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const std::string name = cell_text(nodes[i]["node_id"]);
     const NodeOutput& output = outputs_[name];
-    const bool is_counted =
-        job["status"] != Value("running") && nodes[i]["may_still_run"] != Value(true) && !expects_lines_;
+    const bool is_counted = job["status"] != Value("running") && nodes[i]["may_still_run"] != Value(true);
     const std::uint64_t total = is_counted ? nodes[i]["output_bytes"].get<std::uint64_t>() : 0;
     const std::uint64_t missing = output.missing + total - std::min(total, output.offset);
     if (missing > 0) text += fmt::format("  {}: {} missing\n", name, quantity(missing, "byte"));
@@ -330,6 +325,8 @@ bool JobOutput::finish(Value job) {
         "hint:  the command ran under the node's account and inside its sandbox; to run it outside, add --as "
         "root or --as USER\n");
   if (!is_complete) cli_.terminal.err("error: the output is incomplete\n" + missing);
+  if (has_only_lines_)
+    cli_.terminal.err("error: --raw: this job has stored lines of text instead of the exact bytes\n");
   if (is_altered_)
     cli_.terminal.err(
         "error: the output is altered, because a secret of the service was replaced by ***; do not use it as "
@@ -341,7 +338,7 @@ bool JobOutput::finish(Value job) {
                     "hint:  get the exact bytes with p2p_admin jobs log {} --raw, if it ran on one node; "
                     "next time, add --raw\n",
                     cell_text(job_["job_id"])));
-  return is_complete && !is_altered_ && !printer_.has_altered_binary();
+  return is_complete && !is_altered_ && !has_only_lines_ && !printer_.has_altered_binary();
 }
 
 int JobOutput::abort(const Error& error) {

@@ -92,8 +92,6 @@ class JobOutput {
 
   /// `bytes`: those that follow the row in a stream.
   void show(const Value& row, std::string_view bytes = {});
-  /// The rows will be lines although the job has chunks, so bytes cannot be counted. Gaps still have their rows.
-  void expect_lines() noexcept { expects_lines_ = true; }
   /// After the last row; prints the summary. `job`: the document at its end, or as it is now. Returns whether all of the
   /// output was printed, and whether binary output is unaltered.
   bool finish(Value job);
@@ -125,8 +123,9 @@ class JobOutput {
   JobPrinter printer_;
   std::map<std::string, NodeOutput> outputs_;
   std::int64_t position_ = 0, furthest_position_ = 0;
-  bool has_chunks_ = false, has_gap_ = false, expects_lines_ = false;
-  bool is_altered_ = false;  // raw output in which a secret was masked
+  bool has_chunks_ = false, has_gap_ = false;
+  bool has_only_lines_ = false;  // raw output of a job of release 1.1.0
+  bool is_altered_ = false;      // raw output in which a secret was masked
 };
 
 }  // namespace p2p

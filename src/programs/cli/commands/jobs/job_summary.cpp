@@ -10,7 +10,6 @@
 #include "base/log/log_line.hpp"
 #include "base/time/units.hpp"
 #include "cli/commands/jobs/job_text.hpp"
-#include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/output/cells.hpp"
 #include "cli/output/dry_run.hpp"
 
@@ -138,8 +137,7 @@ std::string batch_lines(const Value& plan) {
     alone[cell_text(plan["first"][i])] = "alone    " + cell_text(plan["first"][i]);
   std::string text;
   std::size_t number = 0;
-  const Value batches = batches_of_plan(plan);
-  for (const Value& batch : batches.as_array()) {
+  for (const Value& batch : plan["batches"].as_array()) {
     std::string names;
     for (const Value& id : batch.as_array()) names += (names.empty() ? "" : ", ") + cell_text(id);
     text += (alone.contains(names) ? alone[names] : fmt::format("batch {}  {}", ++number, names)) + '\n';

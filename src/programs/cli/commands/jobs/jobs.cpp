@@ -180,9 +180,6 @@ Result<int> list_jobs(const Invocation& args, CliContext& cli) {
   const Result<std::unique_ptr<NodeSession>> session = NodeSession::open(args, cli);
   if (!session) return fail(session.error());
   Result<Value> document = (*session)->client().get(*target);
-  if (!document && document.error().code() == Errc::invalid_request &&
-      document.error().message().starts_with("unknown"))
-    document.error().with("hint", "the node runs an earlier release, which lacks this filter; upgrade it");
   if (!document) return fail(document.error());
   warn_of_absent_nodes(cli, (*session)->client(), args.all("node"), Absent::unknown);
   print_list(cli, job_list,

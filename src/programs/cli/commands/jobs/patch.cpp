@@ -87,8 +87,6 @@ Result<Value> patch_body(const Invocation& args) {
 Result<int> print_job_packages(CliContext& cli, P2PClient& client, const std::string& id, const Value& plan) {
   client.set_timeout(10 * time_for_request);  // for all pages
   Result<Value> report = fetch_list(client, QueryBuilder(job_path(id) + "/packages"), patch_list);
-  if (!report && report.error().code() == Errc::not_found)
-    report.error().with("hint", "the node may run an earlier release, which lacks patch jobs; upgrade it");
   if (!report) return fail(report.error());
   bool is_complete = (*report)["complete"] == Value(true);
   std::multimap<std::string, Value> by_machine;

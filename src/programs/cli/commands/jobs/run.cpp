@@ -21,7 +21,7 @@
 #include "cli/command_line/unquoted_command.hpp"
 #include "cli/commands/jobs/job_following.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
-#include "cli/commands/jobs/older_nodes.hpp"
+#include "cli/commands/jobs/previous_jobs.hpp"
 #include "cli/connection/as_user.hpp"
 #include "cli/connection/hints.hpp"
 #include "cli/connection/in_service.hpp"
@@ -185,13 +185,6 @@ Error with_start_hint(P2PClient& client, Error error, const Value& body) {
   if (const Value keeper = error.detail()["keeper"]; keeper.is_string())
     error.with("hint", "connect to the node that stores the job with" +
                            coord_option_for(client, Value::array({keeper})));
-  if (is_unknown_member(error))
-    return Error(error.code(),
-                 "the node that you are connected to runs an earlier release, which lacks one of the options "
-                 "that you used; nothing "
-                 "was started")
-        .with("cause", fmt::format("the node rejected the request: {}", error.message()))
-        .with("hint", "upgrade the node");
   const bool has_broken_off =
       error.detail()["hint"].is_null() ||
       (error.detail()["cause"].is_string() && error.detail()["cause"] != Value("connection refused"));
@@ -220,24 +213,6 @@ Result<Value> plan_or_start(const Invocation& args, CliContext& cli, P2PClient& 
   return post(body);
 }
 
-/// A node of an earlier release leaves machines that are off out of the job. Names them, and returns whether there may be any.
-bool report_left_out(CliContext& cli, P2PClient& client, const Value& job, const Value& body) {
-  if (!job["protocol_level"].is_null() || !body["select"].is_null()) return false;
-  const Result<Value> rows = fetch_list(client, QueryBuilder("/cluster/nodes"), node_list);
-  if (!rows) {
-    cli.terminal.err(
-        "warning: the job skips machines that are off, and the list of those machines could not be "
-        "fetched: " +
-        escape_control(rows.error().message()) + '\n');
-    return true;
-  }
-  std::vector<std::string> off;
-  for (const Value& row : (*rows)["nodes"].as_array())
-    if (is_off(row)) off.push_back(cell_text(row["node_id"]));
-  if (!off.empty()) cli.terminal.err(names_text(off, all_names) + ": not run: the machine is off\n");
-  return !off.empty();
-}
-
 /// `follows`: the response also carries the output.
 Result<Value> send_job(P2PClient& client, Value request, bool follows) {
   // A command without selectors means all machines, which a request has to say.
@@ -248,14 +223,10 @@ Result<Value> send_job(P2PClient& client, Value request, bool follows) {
   // The node checks all machines before it responds to an upgrade.
   client.set_timeout(body["upgrade"].is_null() ? time_for_request : std::chrono::seconds(0));
   Result<Value> job = follows ? post_followed_job(client, body) : client.post("/jobs", body);
-  const bool may_adapt = body["strict_select"].is_null();  // to an earlier release
-  if (may_adapt && follows && !job && job.error().code() == Errc::invalid_request)
-    job = client.post("/jobs", body);
   if (!job && lacks_acceptance(job.error())) {
     Result<Value> older = without_acceptance(body);
     return older ? send_job(client, *std::move(older), follows) : older;
   }
-  if (may_adapt && !job && is_unknown_member(job.error())) job = submit_to_older_node(client, body);
   client.set_timeout(time_for_request);
   return job ? job : fail(with_start_hint(client, job.error(), body));
 }
@@ -266,17 +237,17 @@ Result<void> check_run_selectors(const Invocation& args, CliContext& cli, NodeSe
 }
 
 /// Saves the requests that check the selectors: the node starts the job only if there is nothing to say about them. After
-/// a refusal, which is also the response of earlier releases, they are checked here, and the job is sent again.
+/// a refusal, they are checked here, and the job is sent again.
 Result<int> start_with_strict_selectors(const Invocation& args, CliContext& cli, NodeSession& session,
                                         const Value& body) {
   Result<void> checked;
-  bool is_strict = !body["select"].is_null(), follows = !args.has("detach");
+  bool is_strict = !body["select"].is_null();
+  const bool follows = !args.has("detach");
   const auto post = [&](P2PClient& client, const Value& request) -> Result<Value> {
     if (std::exchange(is_strict, false)) {
       Result<Value> job = send_job(client, Value(request).set("strict_select", true), follows);
       if (job || (job.error().code() != Errc::invalid_request && job.error().code() != Errc::invalid_params))
         return job;
-      follows = follows && job.error().code() != Errc::invalid_request;
       checked = check_run_selectors(args, cli, session);
       if (!checked) return job;
     }
@@ -338,8 +309,6 @@ Result<Value> post_retry(P2PClient& client, const std::string& id, const Value& 
     const Result<Value> older = without_acceptance(options);
     return older ? post_retry(client, id, *older) : older;
   }
-  if (!job && (job.error().code() == Errc::not_found || job.error().code() == Errc::method_not_found))
-    job = retry_on_older_node(client, id, options);
   return job ? job : fail(with_start_hint(client, job.error(), options));
 }
 
@@ -372,12 +341,6 @@ void print_job_warnings(CliContext& cli, const Value& job, const Value& shown) {
   for (const std::string& note : job["notes"].get<std::vector<std::string>>())
     if (!shown["notes"].is_array() || std::ranges::count(shown["notes"].as_array(), Value(note)) == 0)
       cli.terminal.note(escape_control(note) + '\n');
-  const bool needs_permission =
-      job["unit"].is_object() || (job["kind"] == Value("command") && job["as"].is_string());
-  if (needs_permission && job["dry_run"] == Value(true) && job["denied"].is_null())
-    cli.terminal.err(
-        "warning: a coordinator or the connected node runs an earlier release, so the machines were not "
-        "asked whether they permit this\n");
 }
 
 int print_detached(CliContext& cli, const Value& job) {
@@ -552,7 +515,6 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
                                     : cli.terminal.out(job_plan_text(*job));
     return 0;
   }
-  const bool is_partial = report_left_out(cli, session.client(), *job, body);
   const std::string id = cell_text((*job)["job_id"]);
   if (!args.has("detach"))
     cli.terminal.note(fmt::format("job {} on {}; to reattach: p2p_admin jobs attach {}\n", id,
@@ -563,7 +525,7 @@ Result<int> start_and_follow(const Invocation& args, CliContext& cli, NodeSessio
       args.has("detach")
           ? print_detached(cli, *job)
           : follow_job(args, cli, session, *job, OnInterrupt::cancel_job, input ? &*input : nullptr);
-  return is_partial && status == 0 ? exit_partial : status;
+  return status;
 }
 
 Command run_command() {

@@ -58,12 +58,6 @@ constexpr ListLayout runbook_list{
 
 std::string runbook_path(const std::string& name) { return "/runbooks/" + percent_encoded(name); }
 
-Error explain_missing_route(const Error& error) {
-  if (error.code() != Errc::not_found || !error.message().starts_with("unknown path")) return error;
-  return {error.code(), "the node that you are connected to runs an earlier release, which lacks runbooks",
-          Value{{"hint", "nothing was changed; upgrade the cluster first with p2p_admin upgrade"}}};
-}
-
 /// JSON would replace invalid bytes, and an empty name would address another route.
 Result<void> check_runbook_words(const Invocation& args) {
   for (const std::string key : {"NAME", "runbook", "COMMAND", "param", "default", "description", "check"})
@@ -78,8 +72,7 @@ Result<void> check_runbook_words(const Invocation& args) {
 template <Result<int> (*Run)(const Invocation&, CliContext&, NodeSession&)>
 Result<int> with_runbooks(const Invocation& args, CliContext& cli) {
   if (auto valid = check_runbook_words(args); !valid) return fail(valid.error());
-  const Result<int> status = connected<Run>(args, cli);
-  return status ? status : fail(explain_missing_route(status.error()));
+  return connected<Run>(args, cli);
 }
 
 Result<Value> named_values(const std::vector<std::string>& words, std::string_view subject) {
@@ -447,7 +440,7 @@ Result<int> run_runbook(const Invocation& args, CliContext& cli) {
   NodeSession& session = **opened;
   session.client().set_timeout(time_for_request);
   const Result<Value> runbook = session.client().get(runbook_path(name));
-  if (!runbook) return fail(explain_missing_route(runbook.error()));
+  if (!runbook) return fail(runbook.error());
   if (const Value& revision = (*runbook)["revision"]; revision.is_string()) body.set("revision", revision);
   // It asks where the command of the runbook's kind would.
   const std::string kind = cell_text((*runbook)["kind"]);

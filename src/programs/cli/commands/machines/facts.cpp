@@ -40,11 +40,9 @@ class MachineWarnings {
   std::map<std::string, std::vector<std::string>> nodes_;
 };
 
-Error explained_facts_error(Error error, const NodeSession& session) {
-  if (error.code() == Errc::invalid_request) return {Errc::invalid_params, error.message(), error.detail()};
-  if (error.code() != Errc::not_found) return error;
-  return {Errc::not_found, "facts: " + session.address() + " runs an older release, which has no facts",
-          Value{{"hint", "upgrade that node, or connect to another one with --coord"}}};
+Error explained_facts_error(const Error& error) {
+  return error.code() == Errc::invalid_request ? Error(Errc::invalid_params, error.message(), error.detail())
+                                               : error;
 }
 
 /// Ignores --where, which the new facts are to decide. Returns whether all machines have reported.
@@ -55,7 +53,7 @@ Result<bool> refresh_selected(Invocation args, CliContext& cli, NodeSession& ses
   if (auto allowed = session.allow(std::chrono::minutes(10)); !allowed)
     return fail(std::move(allowed.error()));
   const Result<Value> response = session.client().post(query.text(), Value::object());
-  if (!response) return fail(explained_facts_error(response.error(), session));
+  if (!response) return fail(explained_facts_error(response.error()));
   MachineWarnings warnings;
   const Value& nodes = (*response)["nodes"];
   for (std::size_t i = 0; i < nodes.size(); ++i)
@@ -70,7 +68,7 @@ Result<int> list_keys_of_facts(const Invocation& args, CliContext& cli, NodeSess
   add_selectors(args, query);
   if (args.has("KEY")) query.add("keys", fmt::format("{}", fmt::join(args.all("KEY"), ",")));
   const Result<Value> keys = session.client().get(query.text());
-  if (!keys) return fail(explained_facts_error(keys.error(), session));
+  if (!keys) return fail(explained_facts_error(keys.error()));
   const std::size_t listed = (*keys)["keys"].size();
   print_list(cli,
              {"keys", "facts --keys", fact_key_columns,
@@ -138,11 +136,11 @@ void note_unknown_keys(CliContext& cli, const FactQuery& asked, const Array& mac
 Result<int> list_selected_facts(const Invocation& args, CliContext& cli, NodeSession& session) {
   const std::string keys = asked_keys(args);
   const Result<FactQuery> asked = FactQuery::read(Value{{"keys", keys}});
-  if (!asked) return fail(explained_facts_error(asked.error(), session));
+  if (!asked) return fail(explained_facts_error(asked.error()));
   QueryBuilder query("/cluster/facts");
   const bool has_selectors = add_selectors(args, query);
   Result<Value> document = fetch_list(session.client(), query.add("keys", keys), {"machines", "facts", {}});
-  if (!document) return fail(explained_facts_error(document.error(), session));
+  if (!document) return fail(explained_facts_error(document.error()));
   document->set("keys", fact_columns(asked->keys(), (*document)["machines"].as_array()));  // of all pages
   const Array& machines = (*document)["machines"].as_array();
   const bool has_glob = std::ranges::any_of(asked->keys(), &KeyPattern::is_glob);

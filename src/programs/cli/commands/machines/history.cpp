@@ -8,6 +8,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "base/time/calendar_time.hpp"
 #include "base/time/units.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/machines/history_chart.hpp"
@@ -52,7 +53,7 @@ struct HistoryTimes {
 };
 
 Result<HistoryTimes> read_history_times(const Value& history) {
-  const auto start = parse_wall_time(string_or_empty(history["start"]));
+  const auto start = read_rfc3339(string_or_empty(history["start"]));
   const Value& given = history["step_seconds"];
   const std::chrono::seconds step(given.kind() == Value::Kind::integer ? given.as_int() : 0);
   const std::size_t count = history["series"]["cpu_percent"]["avg"].size();

@@ -76,9 +76,6 @@ Result<Value> fetch_labels(const Invocation& args, P2PClient& client) {
   if (!found) return found;
   Value rows = Value::array();
   for (const Value& row : (*found)["nodes"].as_array()) {
-    if (row["labels"].is_null())
-      return fail(Errc::unavailable,
-                  client.address() + " runs an older release, which has no labels; upgrade it");
     if (!is_off(row) || row["in_inventory"] != Value(false))
       rows.push_back(Value{{"node_id", row["node_id"]}, {"labels", row["labels"]}});
   }

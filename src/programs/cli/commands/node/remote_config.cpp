@@ -81,8 +81,6 @@ Result<int> show_remote_config(const Invocation& args, CliContext& cli,
   if (auto known = check_selection(args, cli, **session); !known) return fail(known.error());
   Result<Value> found = (*session)->client().post("/cluster/config", Value{{"select", selectors_of(args)}});
   if (!found && found.error().code() == Errc::node_not_found) return report_no_match(args, cli);
-  if (!found && found.error().code() == Errc::not_found)
-    found.error().with("hint", "the connected node runs an earlier release; upgrade it");
   if (!found) return fail(found.error());
   Array rows = (*found)["keys"].as_array();
   const auto is_other_key = [&](const Value& row) {

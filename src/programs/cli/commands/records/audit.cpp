@@ -9,6 +9,7 @@
 #include <p2p/convert.hpp>
 
 #include "audit/audit_chain.hpp"
+#include "base/time/calendar_time.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/commands/calls/broadcast.hpp"
 #include "cli/commands/records/audit_lines.hpp"
@@ -169,7 +170,7 @@ class AuditPrinter {
 
   /// From when on further records can come: clocks of nodes differ by a few seconds.
   [[nodiscard]] std::string since(WallTime start) const {
-    const auto newest = parse_wall_time(newest_);
+    const auto newest = read_rfc3339(newest_);
     return rfc3339(newest.value_or(start) - std::chrono::seconds(10));
   }
   void start_at(WallTime start) { start_ = rfc3339(start); }
@@ -213,10 +214,6 @@ std::string verdict_text(const Value& result) {
     for (const Value& gap : result["gaps"].as_array()) notes += "; " + cell_text(gap);
   if (result["unchecked"].is_string())
     notes += "; the end of the log is not confirmed: " + cell_text(result["unchecked"]);
-  else if (!result["witnesses"].is_array())
-    notes +=
-        "; the end of the log is not confirmed: the node runs an older release that does not report its "
-        "latest record to other nodes, so records removed from the end would go unnoticed";
   const bool is_complete = notes.empty();
   if (result["earlier_installation"] == Value(true))
     notes +=
@@ -243,26 +240,9 @@ Result<int> verify_file(CliContext& cli, const std::string& file) {
   return verdict->broken ? 1 : 0;
 }
 
-/// Earlier releases have no code for this.
-Error explained_audit_error(const Error& error) {
-  for (const std::string name : {"until", "about"})
-    if (error.message() == "unknown query parameter " + name)
-      return {Errc::conflict, "--" + name + ": the node runs an earlier release, which lacks it",
-              Value{{"hint", "upgrade the node, or connect to another one"}}};
-  return error;
-}
-
-void warn_of_action(const Invocation& args, CliContext& cli, const Value& warnings) {
+void warn_of_action(CliContext& cli, const Value& warnings) {
   for (std::size_t i = 0; i < warnings.size(); ++i)
     cli.terminal.err("warning: " + cell_text(warnings[i]) + '\n');
-  if (warnings.is_array() || !args.has("action")) return;
-  constexpr std::array<std::string_view, 7> released{"run",       "unit", "call",   "deploy",
-                                                     "broadcast", "rpc",  "request"};
-  const std::string action = args.text("action");
-  if (action.find_first_of("./*?[") == std::string::npos && std::ranges::count(released, action) == 0)
-    cli.terminal.err(
-        "warning: --action: the node runs an earlier release, which does not know the names of commands, so "
-        "records may be missing; give an action such as user.remove or channel.files\n");
 }
 
 Result<int> show_audit(const Invocation& args, CliContext& cli) {
@@ -281,7 +261,7 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
   const bool counts_lines = cli.output == OutputFormat::table && *tail > 0;
   Result<Value> document = counts_lines ? fetch_audit_lines(client, query, *tail)
                                         : fetch_audit(client, query, std::max<std::int64_t>(*tail, 1));
-  if (!document) return fail(explained_audit_error(document.error()));
+  if (!document) return fail(document.error());
   if (*tail == 0) document->set("audit", Value::array());
   const bool whole = cli.output == OutputFormat::json || cli.output == OutputFormat::yaml;
   AuditPrinter printer(cli);
@@ -302,7 +282,7 @@ Result<int> show_audit(const Invocation& args, CliContext& cli) {
   const bool complete = note_missing(cli, (*document)["nodes"]);
   if ((*document)["audit"].size() == 0 && *tail > 0 && (*document)["nodes"].size() > 0)
     cli.terminal.note("no record matches\n");
-  warn_of_action(args, cli, std::as_const(*document)["warnings"]);
+  warn_of_action(cli, std::as_const(*document)["warnings"]);
   if (args.has("follow") && !whole) return follow_audit(args, cli, client, printer);
   if ((*document)["nodes"].size() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
   return complete ? 0 : exit_partial;
@@ -316,13 +296,11 @@ Result<int> verify_audit_logs(const Invocation& args, CliContext& cli) {
   if (auto checked = check_selection(args, cli, **session, UnknownNodes::allow); !checked)
     return fail(checked.error());
   Value body{{"method", "system/verify_audit"}};
-  const auto left_out = select_machines(args, cli, (*session)->client(), body);
-  if (!left_out) return fail(left_out.error());
+  select_machines(args, body);
   const Result<BroadcastResults> results =
       show_broadcast(args, cli, **session, std::move(body), &verdict_text);
   if (!results) return fail(results.error());
   if ((*session)->client().cancelled()) return exit_interrupted;
-  if (!left_out->empty()) return exit_partial;
   if (results->total() == 0) return args.has("allow-empty") ? 0 : exit_nothing_matched;
   int status = 0;
   for (std::size_t at = 0; at < results->total(); ++at) {

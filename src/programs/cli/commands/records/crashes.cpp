@@ -54,8 +54,6 @@ std::string nodes_without_crashes_text(Value accounts) {
     if (shown_outcome(account) == "unknown")
       account.set("outcome", "there is no node " + cell_text(account["node_id"]));
     if (account["outcome"] == Value("denied")) account.set("outcome", "your rules do not cover this machine");
-    if (account["outcome"] == Value("no_such_method"))
-      account.set("outcome", "an earlier release records no crashes");
   }
   return unreported_nodes_text(accounts);
 }
@@ -64,9 +62,6 @@ Result<int> show_crashes(const Invocation& args, CliContext& cli, NodeSession& s
   QueryBuilder query("/services/" + percent_encoded(args.text("NAME")) + "/crashes");
   add_selectors(args, query);
   Result<Value> found = session.client().get(query.text());
-  if (!found && found.error().code() == Errc::not_found)
-    return fail(
-        found.error().with("hint", "the connected node runs an earlier release, which records no crashes"));
   if (!found) return fail(found.error());
   if ((*found)["nodes"].size() == 0) return fail(no_node_matches());
   const std::string missing = nodes_without_crashes_text((*found)["nodes"]);

@@ -31,12 +31,6 @@ Result<QueryBuilder> journal_filters(const Invocation& args, WallTime now) {
   return query;
 }
 
-Error with_release_hint(Error error, const P2PClient& client) {
-  if (error.code() != Errc::not_found) return error;
-  return {Errc::unavailable, client.address() + " runs an older release that cannot read journals",
-          Value{{"hint", "upgrade that node, or connect to another one with --coord"}}};
-}
-
 /// Why a node gives no entries. The text does not begin with the node's name, which the caller prints.
 std::string journal_failure_text(const std::string& node, const Value& outcome, const Value& message) {
   if (outcome == Value("dead")) return "the machine is off, or its node is not running";
@@ -162,7 +156,7 @@ Result<int> show_journal(const Invocation& args, CliContext& cli, std::int64_t t
       args.has("follow")
           ? follow_log_rows(args, cli, session, *filters, [&printer](const Value& row) { printer.show(row); })
           : print_past_entries(args, cli, session.client(), *filters, tail);
-  return code ? code : fail(with_release_hint(code.error(), session.client()));
+  return code;
 }
 
 }  // namespace p2p

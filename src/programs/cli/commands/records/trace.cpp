@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/time/calendar_time.hpp"
 #include "cli/command_line/invocation.hpp"
 #include "cli/connection/node_session.hpp"
 #include "cli/connection/one_node.hpp"
@@ -16,7 +17,7 @@ namespace p2p {
 namespace {
 
 std::optional<WallTime> start_of(const Value& span) {
-  return span["started_at"].is_string() ? parse_wall_time(span["started_at"].as_string()) : std::nullopt;
+  return span["started_at"].is_string() ? read_rfc3339(span["started_at"].as_string()) : std::nullopt;
 }
 
 class SpanTree {

@@ -3,7 +3,6 @@
 
 #include "base/log/log_line.hpp"
 #include "cli/command_line/confirmation.hpp"
-#include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/commands/shell/replay.hpp"
 #include "cli/commands/shell/shell_client.hpp"
 #include "cli/connection/as_user.hpp"
@@ -38,15 +37,9 @@ std::string local_term() {
   return term == nullptr || *term == '\0' ? "dumb" : term;
 }
 
-Error lacks_shell_in(const std::string& cause) {
-  return {Errc::unavailable, "--in: a node runs an earlier release, which lacks it (" + cause + ')',
-          Value{{"hint", "upgrade first with p2p_admin upgrade"}}};
-}
-
 Result<std::string> shell_node(const Invocation& args, P2PClient& client) {
   if (args.has("NODE")) return one_live_node(client, args.text("NODE"));
   const Result<std::string> chosen = ask_machine_with_service(client, args.text("in"));
-  if (!chosen && is_unknown_member(chosen.error())) return fail(lacks_shell_in(chosen.error().message()));
   if (!chosen) return fail(chosen.error());
   return one_live_node(client, *chosen);
 }
@@ -74,8 +67,6 @@ Result<int> run_shell(const Invocation& args, CliContext& cli, NodeSession& sess
   ChannelAddress to = shell_address(args, session, *node);
   const Result<ChannelAccess> access = client.channel_access(*node);
   Result<Channel> channel = access ? open_channel(*access, to) : fail(access.error());
-  if (!channel && args.has("in") && channel.error().code() == Errc::invalid_request)  // it lacks this kind
-    return fail(lacks_shell_in(channel.error().message()));
   if (!channel) return fail(channel.error());
   return ShellClient(cli, session, std::move(to), local_term()).run(*std::move(channel));
 }

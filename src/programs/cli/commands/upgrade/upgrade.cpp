@@ -9,7 +9,6 @@
 #include "cli/commands/deploy/package_upload.hpp"
 #include "cli/commands/jobs/job_following.hpp"
 #include "cli/commands/jobs/job_summary.hpp"
-#include "cli/commands/jobs/older_nodes.hpp"
 #include "cli/commands/jobs/run.hpp"
 #include "cli/commands/setup/package_file.hpp"
 #include "cli/connection/node_selection.hpp"
@@ -139,7 +138,7 @@ Result<int> check_something_was_rolled_back(const Invocation& args, P2PClient& c
   client.set_timeout(time_for_request);
   const Result<Value> job = client.get(job_path(id));
   if (!job) return fail(job.error());
-  if (changed_by_rollback(*job) > 0) return 0;
+  if ((*job)["changed_count"].get<std::size_t>() > 0) return 0;
   const char* const hint =
       args.has("FILE") ? "FILE is the new package that you want to undo, not the old one"
                        : "they may have been rolled back already; p2p_admin nodes shows their versions";
@@ -250,7 +249,7 @@ Command upgrade_command() {
       .examples = {"p2p_admin upgrade finish"},
       .description =
           "Also permits the newest state format. Once all coordinators do, they convert the stores of "
-          "services, and can no longer be downgraded. It works after an upgrade with apt or dnf too."};
+          "services. It works after an upgrade with apt or dnf too."};
   return {
       .name = "upgrade",
       .purpose = "upgrade p2p_admin on many machines (also: watch, rollback, finish)",

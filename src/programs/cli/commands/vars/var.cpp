@@ -78,26 +78,6 @@ Result<Value> vars_to_move(const Invocation& args, CliContext& /*cli*/) {
   return Value::object().set("move", Array(args.all("NAME").begin(), args.all("NAME").end()));
 }
 
-/// The error of an earlier release, which has no code for it, in terms of the command line.
-Error explain_unknown_var_field(Error error) {
-  struct Addition {
-    std::string_view member, words, instead;
-  };
-  constexpr Addition additions[] = {
-      {"reload", "--reload", "omit --reload and reload the service afterwards"},
-      {"move", "var move", "set the value for the new selectors and remove the old entry"},
-      {"from", "--from-node and --from-label",
-       "set the value for the new selectors and remove the old entry"}};
-  for (const auto& [member, words, instead] : additions)
-    if (error.message().starts_with(std::string(member) + ": unknown field"))
-      return {Errc::conflict,
-              fmt::format(
-                  "{}: the node or the writer runs an earlier release, which lacks it; nothing was changed",
-                  words),
-              Value{{"hint", fmt::format("upgrade the coordinators, or {}", instead)}}};
-  return error;
-}
-
 /// Whether the node may have refused one of several words as the name of a variable.
 bool is_var_word_refused(const Error& error, const Value& body) {
   const Value& names = body[body["move"].is_array() ? "move" : "remove"];
@@ -168,7 +148,7 @@ Result<int> submit_vars(const Invocation& args, CliContext& cli,
   });
   if (!change && is_var_word_refused(change.error(), *body))
     return fail(with_node_list_hint(change.error(), args));
-  if (!change) return fail(explain_unknown_var_field(change.error()));
+  if (!change) return fail(change.error());
   return follow_var_change(cli, session, *change, args.has("dry-run") ? "planned" : "done");
 }
 
