@@ -126,7 +126,7 @@ class Mixed(Cluster):
 
     def test_a_job_runs_on_every_node_and_is_read_by_either_command_line(self):
         self.log_in("joe", "admin")
-        job = self.laptop.run("run", "-y", "--detach", "--", "echo output of $(uname -n)").strip()
+        job = self.laptop.run("run", "-y", "--node", "*", "--detach", "--", "echo output of $(uname -n)").strip()
         for machine in (self.hub, self.laptop):
             output = machine.run("jobs", "attach", job)
             for name in NAMES:
